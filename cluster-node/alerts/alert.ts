@@ -22,6 +22,8 @@ export const alertSchema = z.object({
   /** Grows while any node sees the problem. Unlike a time, this needs no clocks that agree. */
   sightings: z.number().int(),
   condition: z.enum(conditionNames.filter((name) => conditions[name].incident !== undefined)),
+  /** The row that was found. It differs from `condition` where earlier releases have no such row. */
+  finding: z.enum(conditionNames).optional().catch(undefined),
   title: z.string(),
   pastTitle: z.string(),
   text: z.string(),

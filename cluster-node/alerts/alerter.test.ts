@@ -343,12 +343,13 @@ test.each(seeds)('a day of flapping links and failing receivers, seed %i', { tim
   expect(long.filter((outage) => !isReported(outage))).toEqual([]);
   const last = new Map(notices.map(({ alert, of }) => [alert.key, of]));
   expect([...last].filter(([, of]) => of === 'beginning')).toEqual([]);
-  const busiestHour = Math.max(
-    ...site.messages.map(
-      (one) => site.messages.filter(({ atMs }) => atMs >= one.atMs && atMs < one.atMs + HOUR).length,
-    ),
+  // Only warnings are held down. Each long outage has messages of its own.
+  const warnings = site.messages.filter((one) =>
+    one.notices.every(({ alert }) => !alert.key.startsWith('writesStopped')),
   );
-  // Each long outage has two messages of its own.
-  expect(busiestHour).toBeLessThanOrEqual(40);
+  const busiestHour = Math.max(
+    ...warnings.map((one) => warnings.filter(({ atMs }) => atMs >= one.atMs && atMs < one.atMs + HOUR).length),
+  );
+  expect(busiestHour).toBeLessThanOrEqual(25);
   expect(site.messages.length).toBeLessThan(flaps / 2 + long.length);
 });

@@ -89,6 +89,8 @@ export class Alerter {
     const passedMs = monotonicMs - (this.#lookedAtMs ?? monotonicMs);
     const nowMs = this.#now.nowMs + Math.min(passedMs, LONGEST_STEP_MS);
     this.#lookedAtMs = monotonicMs;
+    // A node that stood still is no witness of that time.
+    if (passedMs > LONGEST_STEP_MS) this.#led = null;
     this.#now = { nowMs, unixMs };
     if (vitals.inMaintenance !== undefined) this.#inMaintenanceAtMs.set(vitals.inMaintenance, nowMs);
     if (!members.some(({ memberSlot }) => memberSlot === self)) return null;
@@ -187,11 +189,11 @@ export class Alerter {
     return [...set, ...maintained.map(([nodeId]) => ({ nodeId, untilUnixMs: Infinity }))];
   }
 
-  /** An outage that is too short for an alert does not count. */
+  /** An election does not count. */
   #ledForMs(isServed: boolean, afterMs: number): number {
     const { nowMs } = this.#now;
     if (!isServed) return 0;
-    const sinceMs = this.#led !== null && nowMs - this.#led.atMs <= afterMs / 2 ? this.#led.sinceMs : nowMs;
+    const sinceMs = this.#led !== null && nowMs - this.#led.atMs <= afterMs / 3 ? this.#led.sinceMs : nowMs;
     this.#led = { sinceMs, atMs: nowMs };
     return nowMs - sinceMs;
   }

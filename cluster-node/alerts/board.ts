@@ -1,7 +1,7 @@
 /** The alerts that a node knows. It opens one when a problem has lasted, and ends it when no node has seen it for a while. */
 import type { Silence } from '../contract/alert-settings.ts';
 import { isOutage } from '../contract/conditions.ts';
-import { conditionNames } from '../judgement/judge.ts';
+import { conditionNames, conditions } from '../judgement/judge.ts';
 import { type Recurrence, Recurrences, ripeAfterMs } from '../judgement/recurrence.ts';
 import { type Alert, byUrgency, conditionOf, isSilenced, merged, owed, toldTo } from './alert.ts';
 import type { Findings, PlacedTrouble } from './findings.ts';
@@ -88,6 +88,7 @@ export class Board {
 
   /** Ends an outage that this node opened while it was cut off. `ledSinceUnixMs`: since when a peer has seen clients served. */
   retractOutage(self: number, ledSinceUnixMs: number, now: Moment): void {
+    this.#recurrences.retractOutages(now.nowMs - (now.unixMs - ledSinceUnixMs));
     for (const alert of this.#alerts.values()) {
       const isOfQuorum = alert.condition === 'noQuorum' || alert.condition === 'noLeader';
       const isOwn = alert.openedBy === self && alert.missedSinceUnixMs === null;
@@ -115,7 +116,8 @@ export class Board {
     const known = this.#alerts.get(key);
     if (known?.endedAtUnixMs === null && known.recurredAtUnixMs === undefined) {
       // An outage that ends with an election is remembered for its lost quorum.
-      const wasWorse = conditionNames.indexOf(known.condition) < conditionNames.indexOf(trouble.condition);
+      const wasWorse =
+        conditionNames.indexOf(known.finding ?? known.condition) < conditionNames.indexOf(trouble.condition);
       this.#sight(wasWorse || key !== ownKeyOf(trouble) ? known : { ...known, ...wordsOf(trouble) }, look);
       this.#suspected.delete(suspectOf(trouble));
       return;
@@ -174,9 +176,7 @@ export class Board {
   #isRipe({ kind, condition, nodeIds }: PlacedTrouble, lastedMs: number, afterMs: number): boolean {
     const isAboutMissing = (alert: Alert) =>
       alert.endedAtUnixMs === null &&
-      (conditionOf(alert).kind === 'nodeDown' ||
-        alert.condition === 'alarmStopsVotes' ||
-        alert.condition === 'diskFull') &&
+      (conditionOf(alert).kind === 'nodeDown' || alert.condition === 'alarmStopsVotes') &&
       alert.nodeIds.some((nodeId) => nodeIds.includes(nodeId));
     if (kind === 'noMargin') return this.alerts.some(isAboutMissing);
     return lastedMs >= ripeAfterMs({ condition }, afterMs);
@@ -227,5 +227,12 @@ function momentOf({ nowMs, unixMs }: Moment): Moment {
 
 function wordsOf({ condition, title, past, text, where, nodeIds }: PlacedTrouble) {
   const short = { text: text.slice(0, LONGEST_TEXT), where: where.slice(0, LONGEST_TEXT) };
-  return { condition, title, pastTitle: past.title, ...short, nodeIds: [...nodeIds] };
+  return {
+    condition: conditions[condition].formerly ?? condition,
+    finding: condition,
+    title,
+    pastTitle: past.title,
+    ...short,
+    nodeIds: [...nodeIds],
+  };
 }

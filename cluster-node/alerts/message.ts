@@ -37,7 +37,7 @@ const UNNAMED = { nodes: 'the node', hosts: 'its host', ports: 'for clients' };
 export function itemOf({ alert, of }: Notice, { cluster, clusterId }: Sender): Item {
   const { key, text, where, sinceUnixMs, endedAtUnixMs, missedSinceUnixMs, wasCutOff } = alert;
   const { kind, level } = conditionOf(alert);
-  const { advice, runbook } = conditions[alert.condition];
+  const { advice, runbook } = conditions[alert.finding ?? alert.condition];
   const todo = advice?.(UNNAMED);
   const missed = missedSinceUnixMs === null ? '' : `It has come and gone since ${timeOf(missedSinceUnixMs)}.`;
   const lines =

@@ -8,7 +8,7 @@ const quiet = { probes: [], servedMsAgo: 0, refusal: null, refusesPuts: false, s
 
 async function calm(size = 3): Promise<Site> {
   const site = new Site(size);
-  await site.run(20);
+  await site.run(200);
   return site;
 }
 
@@ -60,6 +60,7 @@ test('each of several long outages pages', async () => {
   const site = await calm();
   await freeze(site, [2, 3], [16, 20, 5]);
   expect(told(site)).toEqual(Array.from({ length: 5 }, () => ONE_OUTAGE).flat());
+  expect(site.messages.flatMap(({ notices }) => notices).filter(({ alert }) => alert.wasCutOff)).toEqual([]);
 });
 
 test.each([[[1, 2]], [[2, 3]]])('short outages of %j add up to one alert, which hides no long one', async (slots) => {
@@ -97,4 +98,29 @@ test.each([
   await site.run(60);
   expect(told(site)).toEqual(wanted);
   expect(site.messages).toHaveLength(2);
+});
+
+test('a node that is down for just under a minute in every two is reported', async () => {
+  const site = await calm();
+  await freeze(site, [3], [55, 65, 6]);
+  expect(told(site, 'warning')[0]).toBe('+ node-3 of orders did not answer again and again');
+});
+
+test('a full disk pages nobody, and travels under the name that earlier releases know', async () => {
+  const site = await calm();
+  site.extras.set(3, { alarms: [{ kind: 'diskFull', text: 'full' }] });
+  await site.run(30);
+  expect([told(site), site.told()]).toEqual([[], ['beginning alarmStopsVotes, beginning noMargin']]);
+});
+
+test('a node whose cable flaps pages nobody', async () => {
+  const site = await calm();
+  for (let time = 0; time < 8; time++) {
+    site.cut.add('1-2').add('1-3');
+    await site.run(7);
+    site.cut.clear();
+    await site.run(9);
+  }
+  expect(told(site)).toEqual([]);
+  expect(told(site, 'warning')).toContain('+ node-1 of orders did not answer again and again');
 });

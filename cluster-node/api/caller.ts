@@ -8,6 +8,7 @@ import { CONSOLE_USER } from '../contract/console-user.ts';
 import { lastCommonName } from '../contract/trust.ts';
 import type { Need } from '../machine/admin/rights.ts';
 import { authErrors, type EtcdError } from '../machine/errors.ts';
+import { shownBy } from '../net/current-tls.ts';
 import { GrpcError } from './grpc-frame.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
 import { isLocal } from './local-socket.ts';
@@ -37,7 +38,7 @@ export function callersOn(socket: Socket, node: Omit<Connection, 'commonName'>):
 /** Empty: the client has no certificate, or it has no common name. */
 export function commonNameOf(socket: Socket): string {
   if (isLocal(socket)) return CONSOLE_USER;
-  return socket instanceof TLSSocket ? (lastCommonName(socket.getPeerX509Certificate()?.subject) ?? '') : '';
+  return socket instanceof TLSSocket ? (lastCommonName(shownBy(socket)[0]?.subject) ?? '') : '';
 }
 
 export class Caller {

@@ -83,7 +83,8 @@ export function kvMethods(port: NodePort, { maxTxnOps, maxRequestBytes }: Reques
   const txn: UnaryMethod = (bytes, call) => {
     const request = decodeRequest(pb.TxnRequest, bytes);
     about(call, firstKeyOf(request));
-    if (!isReadOnly(request)) {
+    call.counted.isWrite = !isReadOnly(request);
+    if (call.counted.isWrite) {
       const changed = change({ kind: 'txn', request }, { ...call, requestBytes: bytes.length }, responseOf('txn'));
       return changed.then((response) => encodeMessage(pb.TxnResponse, response));
     }

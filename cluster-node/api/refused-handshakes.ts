@@ -19,32 +19,14 @@ export function watchHandshakes(
   server: Server,
   { onRefused, wasTurnedAway }: { readonly onRefused: OnRefused; readonly wasTurnedAway: (raw: Socket) => boolean },
 ): void {
-  const names = namesOfRefused(server);
   server.on('drop', (remote) => onRefused(addressOf(remote ?? {}), 'overLimit'));
   server.on('tlsClientError', ({ code = '' }: NodeJS.ErrnoException, socket: TLSSocket) => {
     // The TLS socket is closed by now and has forgotten its address. The socket under it has not.
     const under: unknown = Reflect.get(socket, '_parent');
     const raw = under instanceof Socket ? under : socket;
     const reason = wasTurnedAway(raw) || socket.servername === PROBE_SERVER_NAME ? null : reasonOf(code, socket, raw);
-    if (reason !== null) onRefused(addressOf(raw), reason, names.get(socket));
+    if (reason !== null) onRefused(addressOf(raw), reason, commonNameOf(socket));
   });
-}
-
-/**
- * Node.js closes a socket with a bad certificate before it reports the error, and the certificate is then gone. `keylog`
- * is the only event that shows the socket earlier. Its keys are not looked at.
- */
-function namesOfRefused(server: Server): WeakMap<TLSSocket, string> {
-  const names = new WeakMap<TLSSocket, string>();
-  server.on('keylog', (_: Buffer, socket: TLSSocket) => {
-    if (names.has(socket)) return;
-    names.set(socket, '');
-    socket.prependOnceListener('secure', () => {
-      const handle = Reflect.get(socket, 'ssl') as { verifyError?: () => unknown } | null;
-      if (handle?.verifyError?.()) names.set(socket, commonNameOf(socket));
-    });
-  });
-  return names;
 }
 
 function reasonOf(code: string, socket: TLSSocket, raw: Socket): HandshakeRefusal | null {

@@ -16,23 +16,24 @@ export const incidentKinds = [
 export type IncidentKind = (typeof incidentKinds)[number];
 
 /** The most serious first. */
-export const diagnosisKinds = ['certificatesExpired',
-      'frozen',
-      'failed',
-      'stopped',
-      'notReporting',
-      'diskFull',
-      'diskHangs',
-      'cutOff',
-      'quotaReached',
-      'alarmActivated',
-      'portBlocked',
-      'clientsFail',
-      'injectedFault',
-      'alarm',
-      'diskSlow',
-      'certificatesExpiring',
-    ] as const;
+export const diagnosisKinds = [
+  'certificatesExpired',
+  'frozen',
+  'failed',
+  'stopped',
+  'notReporting',
+  'diskFull',
+  'diskHangs',
+  'cutOff',
+  'quotaReached',
+  'alarmActivated',
+  'portBlocked',
+  'clientsFail',
+  'injectedFault',
+  'alarm',
+  'diskSlow',
+  'certificatesExpiring',
+] as const;
 export type DiagnosisKind = (typeof diagnosisKinds)[number];
 
 /** No client can write. */

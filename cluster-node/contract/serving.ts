@@ -58,7 +58,7 @@ export const servingReportSchema = z.object({
   stalledMs: z.number().min(0),
   /** Clients that were served before and keep being refused, and revoked ones that keep trying. Missing: none. */
   lockedOut: z.array(lockoutSchema).optional(),
-  /** How long all writes at this node have timed out. Missing: they do not. */
+  /** How long all writes at this node have timed out. 0: they do not. Missing: its writes are unknown. */
   writesTimeOutForMs: z.number().min(0).optional(),
   /** Time since this node last acknowledged a write. Missing: never, or unknown. */
   wroteMsAgo: z.number().min(0).optional(),
@@ -77,7 +77,7 @@ export function servingFigures(report: ServingReport, self: number) {
     refusesPuts: Number(refusesPuts),
     stalledMs: Math.round(stalledMs),
     lockout: lockout === undefined ? 0 : lockoutFailures.indexOf(lockout.failure) + 1,
-    writesTimeOutForMs: report.writesTimeOutForMs ?? 0,
+    writesTimeOutForMs: report.writesTimeOutForMs ?? null,
     wroteMsAgo: report.wroteMsAgo ?? null,
   };
 }
@@ -112,7 +112,7 @@ export function servingIn(sample: RecordedReport, self: number): ServingReport |
     refusesPuts: sample.refusesPuts === 1,
     stalledMs: sample.stalledMs,
     lockedOut: failure && [{ client: 'A client', failure }],
-    writesTimeOutForMs: sample.writesTimeOutForMs || undefined,
+    writesTimeOutForMs: sample.writesTimeOutForMs ?? undefined,
     wroteMsAgo: sample.wroteMsAgo ?? undefined,
   };
 }

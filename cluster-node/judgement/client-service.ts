@@ -130,8 +130,9 @@ function stall(nodes: readonly ServingNode[]): Judged {
 /** Only an acknowledged write shows that writes work. */
 function timedOutWrites(nodes: readonly ServingNode[]): Judged {
   const wroteMsAgo = Math.min(...nodes.map(({ report }) => report?.wroteMsAgo ?? Infinity));
-  const failing = nodes.filter(({ report }) => (report?.writesTimeOutForMs ?? Infinity) < wroteMsAgo);
-  return { findings: findingAt('timedOut', failing), isStopped: failing.length > 0 };
+  const failing = nodes.filter(({ report }) => (report?.writesTimeOutForMs || Infinity) < wroteMsAgo);
+  const areAllKnown = nodes.every(({ report }) => report?.writesTimeOutForMs !== undefined);
+  return { findings: findingAt('timedOut', failing), isStopped: failing.length > 0 && areAllKnown };
 }
 
 function lockedOut(nodes: readonly ServingNode[]): Judged {

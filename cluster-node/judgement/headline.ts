@@ -57,8 +57,7 @@ export function mainCauseOf(verdict: Verdict): Finding | undefined {
   const works = new Set([...quorum.working, ...quorum.vouchedFor]);
   const explaining = (clients.findings[0] && EXPLAINED_BY[clients.findings[0].kind]) ?? [];
   const isMain = ({ condition, node, ofClients }: Finding) => {
-    if (quorum.hasQuorum === false)
-      return node ? !works.has(node.memberSlot) : condition === 'certificatesExpired';
+    if (quorum.hasQuorum === false) return node ? !works.has(node.memberSlot) : condition === 'certificatesExpired';
     return effectIn(verdict) === undefined || explaining.includes(condition) || ofClients?.client !== undefined;
   };
   const main = causes.find(isMain);

@@ -169,6 +169,10 @@ it('finds nothing just short of each limit', () => {
   expect(say([{}], { slowCommits: { worstMs: 499, usualMs: 4 } })).toBe('ok Fine.');
 });
 
+it('makes no outage of writes that time out at one node while those of another are unknown', () => {
+  expect(say([serving({ writesTimeOutForMs: 6000 }), {}])).toBe('warn Some clients get no answers.');
+});
+
 describe('the quorum', () => {
   it.each([
     [2, 3, 'noMargin'],
@@ -204,6 +208,7 @@ it("names Synod's own work instead of what it causes, but not instead of a lost 
   const change = { state: 'running', clause: 'it runs' } as const;
   expect(say(third(alone), { change })).toBe('warn Fine; it runs.');
   expect(say(third('unreachable'), { change })).toBe('warn Fine, but node-3 does not answer; it runs.');
+  expect(say([alone, 'exited', 'stopped'], { change })).toBe('bad Writes have stopped: node-2 is down; it runs.');
   const maintenance = { state: 'maintenance', clause: 'db3 is away', nodeId: 'n-3' } as const;
   expect(say(third('unreachable'), { change: maintenance })).toBe('warn Fine; db3 is away.');
   expect(say([alone, 'exited', 'unreachable'], { change: maintenance })).toBe(

@@ -5,7 +5,7 @@
 import { clientServiceOf, earlierReport, type ServingNode } from './client-service.ts';
 import { outages, overriding, warnings } from './cluster-conditions.ts';
 import type { Condition, Occurrence, Situation } from './condition.ts';
-import type { Evidence } from './evidence.ts';
+import type { Absence, Evidence } from './evidence.ts';
 import { nodeConditions } from './node-conditions.ts';
 import { type Quorum, quorumOf } from './quorum.ts';
 
@@ -30,6 +30,7 @@ export interface Verdict {
   readonly level: 'ok' | 'warn' | 'bad' | 'unknown';
 }
 
+const UNPLANNED = new Set<Absence | null | undefined>(['unreachable', 'frozen', 'exited']);
 const WORST_FIRST = ['bad', 'unknown', 'warn'] as const;
 
 export function judge(evidence: Evidence): Verdict {
@@ -46,11 +47,11 @@ export function judge(evidence: Evidence): Verdict {
   return { situation, findings, level };
 }
 
-/** Whether Synod's own work accounts for a finding. A change stops and starts nodes, but it loses no host. */
+/** Whether Synod's own work accounts for a finding. A change stops and starts nodes, but it loses no host and crashes nothing. */
 export function isOfChange({ condition, node }: Finding, { change }: Evidence): boolean {
   if (conditions[condition].ifPlanned !== 'expected') return false;
   if (change?.nodeId !== undefined && (node === undefined || node.nodeId === change.nodeId)) return true;
-  return change?.state === 'running' && node?.absence !== 'unreachable' && node?.absence !== 'frozen';
+  return change?.state === 'running' && !UNPLANNED.has(node?.absence);
 }
 
 /** The voters that have a leader. */

@@ -23,6 +23,7 @@ export const nodeConditions = {
   diskFull: {
     ...alarmed,
     rule: underAlarm((kind) => kind === 'diskFull'),
+    formerly: 'alarmStopsVotes',
     says: ['has a full disk', 'had a full disk'],
     advice: ({ hosts }) =>
       `Free some space on ${hosts}, or move the data to a larger disk. Until then a node does not vote.`,
@@ -48,6 +49,7 @@ export const nodeConditions = {
   alarmActivated: {
     ...alarmed,
     rule: underAlarm((kind) => kind === 'activated'),
+    formerly: 'alarmStopsPuts',
     says: ['has an alarm that a client activated', 'had an alarm that a client activated'],
     advice: () => 'Disarm the alarm.',
     runbook: 'quota-reached',
@@ -120,6 +122,7 @@ export const nodeConditions = {
   namesUnresolved: {
     ...alarmed,
     rule: underAlarm((kind) => kind === 'nameUnresolved'),
+    formerly: 'alarm',
     says: ['cannot resolve a host name', 'could not resolve a host name'],
     advice: ({ hosts }) => `Check DNS and /etc/hosts on ${hosts}.`,
     remedies: ['showHost'],
@@ -147,6 +150,7 @@ export const nodeConditions = {
     ...down,
     ...seeLog,
     rule: ofNode((node, now) => isLeftOut(node, now) && !isCutOff(node, now) && notCounted),
+    formerly: 'nodeCutOff',
     says: ['does not follow the leader', 'did not follow the leader'],
   },
   nodeStarting: {
@@ -158,6 +162,7 @@ export const nodeConditions = {
   nodeStalls: {
     ...down,
     rule: ofNode(({ hasStoodStill }) => hasStoodStill && quoted('Its process stood still for seconds.')),
+    formerly: 'nodeFrozen',
     says: ['is frozen', 'was frozen'],
     advice: ({ hosts }) => `Check the load, the swap and the hypervisor of ${hosts}.`,
   },

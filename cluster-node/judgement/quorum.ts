@@ -75,7 +75,8 @@ function claimedLeaders(nodes: readonly NodeEvidence[]): BelievedLeader[] {
 /** Only the leader must reach a quorum, so its word counts. If it does not report, that of its followers does. */
 function reignOf(leader: BelievedLeader, voting: readonly NodeEvidence[]): Reign {
   const leading = voting.find(({ memberSlot, report }) => memberSlot === leader.memberSlot && report !== null);
-  const isHeard = (node: NodeEvidence) => node === leading || (leading?.report?.hears.includes(node.memberSlot) ?? true);
+  const isHeard = (node: NodeEvidence) =>
+    node === leading || (leading?.report?.hears.includes(node.memberSlot) ?? true);
   const working = voting.filter((node) => follows(node, leader) && votes(node) && isHeard(node));
   const isVouchedFor = (slot: number) =>
     (leading ? [leading] : working).some(({ report }) => report?.hears.includes(slot) && !report.doubts.includes(slot));
@@ -92,7 +93,9 @@ function mayWorkUnseen({ voters, nodes }: Known, { leader }: Reign): number[] {
   return voters.filter((slot) => {
     const { absence = 'unrecorded', isDiskHanging } = nodes.find(({ memberSlot }) => memberSlot === slot) ?? {};
     if (absence === null || !mayWorkWhile[absence] || isDiskHanging) return false;
-    return absence === 'awaited' || witnesses.length === 0 || witnesses.some(({ report }) => report?.hears.includes(slot));
+    return (
+      absence === 'awaited' || witnesses.length === 0 || witnesses.some(({ report }) => report?.hears.includes(slot))
+    );
   });
 }
 

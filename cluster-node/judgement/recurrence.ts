@@ -7,11 +7,13 @@ import { formatDuration, roughly } from '../contract/wording.ts';
 import { conditions } from './judge.ts';
 import type { Trouble } from './trouble.ts';
 
-const WINDOW_UNITS = 30;
+const WINDOW_UNITS = 60;
+/** The spells must fill this share of the time since the first of them, and this many units. */
 const SHARE = 0.05;
+const LEAST_UNITS = 1.5;
 const FEWEST_SPELLS = 4;
-/** It has stopped recurring after twice its longest pause, or at most this long. */
-const LONGEST_PAUSE_UNITS = 12;
+/** It has stopped recurring after twice the longest of its last pauses, or at most this long. */
+const LONGEST_PAUSE_UNITS = 24;
 /** What planned work causes must last this long, so that a restart is not reported. */
 const PLANNED_UNITS = 6;
 /** One look stands for no more than this. */
@@ -43,26 +45,56 @@ export class Recurrences<T extends Trouble> {
   take(troubles: readonly T[], nowMs: number, unitMs: number): Recurrence<T>[] {
     const fromMs = Math.max(this.#lookedAtMs, nowMs - LONGEST_LOOK_MS);
     for (const trouble of troubles.filter(addsUp)) {
-      const spells = (this.#kept.get(trouble.key)?.spells ?? []).filter(({ toMs }) => nowMs - toMs < WINDOW_UNITS * unitMs);
+      const spells = (this.#kept.get(trouble.key)?.spells ?? []).filter(
+        ({ toMs }) => nowMs - toMs < WINDOW_UNITS * unitMs,
+      );
       const spell = (spells.at(-1)?.toMs === this.#lookedAtMs && spells.pop()) || { fromMs, toMs: nowMs };
       spell.toMs = nowMs;
       // A spell that is reported by itself begins the count again.
       const isLong = ({ fromMs, toMs }: Spell) => toMs - fromMs > ripeAfterMs(trouble, unitMs) + LONGEST_LOOK_MS;
-      this.#kept.set(trouble.key, { trouble, spells: isLong(spell) || spells.some(isLong) ? [spell] : [...spells, spell] });
+      this.#kept.set(trouble.key, {
+        trouble,
+        spells: isLong(spell) || spells.some(isLong) ? [spell] : [...spells, spell],
+      });
     }
     this.#lookedAtMs = nowMs;
-    return [...this.#kept].flatMap(([key, { trouble, spells }]) => {
-      const seenMsAgo = nowMs - (spells.at(-1)?.toMs ?? 0);
+    return [...this.#kept].flatMap(([key, kept]) => {
+      const seenMsAgo = nowMs - (kept.spells.at(-1)?.toMs ?? -Infinity);
       if (seenMsAgo > WINDOW_UNITS * unitMs) this.#kept.delete(key);
-      const totalMs = spells.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
-      if (spells.length < FEWEST_SPELLS || totalMs < SHARE * WINDOW_UNITS * unitMs) return [];
-      const pauseMs = Math.max(...spells.map(({ fromMs }, at) => fromMs - (spells[at - 1]?.toMs ?? fromMs)));
-      if (seenMsAgo > Math.min(2 * pauseMs, LONGEST_PAUSE_UNITS * unitMs)) return [];
+      const spells = addingUp(kept.spells, unitMs);
+      if (spells.length === 0) return [];
+      const pauses = spells
+        .slice(-FEWEST_SPELLS)
+        .map(({ fromMs }, at, last) => fromMs - (last[at - 1]?.toMs ?? fromMs));
+      if (seenMsAgo > Math.min(2 * Math.max(...pauses), LONGEST_PAUSE_UNITS * unitMs)) return [];
       const beganMsAgo = nowMs - (spells[0]?.fromMs ?? nowMs);
+      const totalMs = spells.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
       const [total, span] = [totalMs, beganMsAgo - seenMsAgo].map((ms) => formatDuration(roughly(ms)));
-      return { trouble: reworded(trouble, `${spells.length} times, for ${total} of ${span}`), beganMsAgo, seenMsAgo };
+      return {
+        trouble: reworded(kept.trouble, `${spells.length} times, for ${total} of ${span}`),
+        beganMsAgo,
+        seenMsAgo,
+      };
     });
   }
+
+  /** Takes back the spells without a quorum since then, in which it was only the observer that was cut off. */
+  retractOutages(sinceMs: number): void {
+    for (const [key, { trouble, spells }] of this.#kept)
+      if (trouble.condition === 'noQuorum' || trouble.condition === 'noLeader')
+        this.#kept.set(key, { trouble, spells: spells.filter(({ fromMs }) => fromMs < sinceMs) });
+  }
+}
+
+/** The longest run of the latest spells that adds up. Empty: none does. */
+function addingUp(spells: readonly Spell[], unitMs: number): readonly Spell[] {
+  const endMs = spells.at(-1)?.toMs ?? 0;
+  let [totalMs, count] = [0, 0];
+  for (const [at, { fromMs, toMs }] of spells.toReversed().entries()) {
+    totalMs += toMs - fromMs;
+    if (totalMs >= Math.max(LEAST_UNITS * unitMs, SHARE * (endMs - fromMs))) count = at + 1;
+  }
+  return count < FEWEST_SPELLS ? [] : spells.slice(-count);
 }
 
 function addsUp(trouble: Trouble): boolean {
@@ -70,6 +102,9 @@ function addsUp(trouble: Trouble): boolean {
 }
 
 function reworded<T extends Trouble>(trouble: T, howOften: string): T {
-  const past = { title: `${trouble.past.title} again and again`, text: `${trouble.past.text} That happened ${howOften}.` };
+  const past = {
+    title: `${trouble.past.title} again and again`,
+    text: `${trouble.past.text} That happened ${howOften}.`,
+  };
   return { ...trouble, ...past, past };
 }

@@ -81,13 +81,8 @@ export function createTlsServer(
     onSocket(socket);
   });
   server.on('connection', (raw: Socket) => since?.add(raw));
-  const followChains = () => {
-    server.off('keylog', keepChain);
-    if (clientCas().length > 0) server.on('keylog', keepChain);
-  };
-  followChains();
+  server.on('keylog', keepChain);
   texts.onChange?.(() => {
-    followChains();
     // The new context has new ticket keys, so no session of before can be resumed.
     server.setSecureContext(current());
     if (withdrawnOf(trusted, allTrusted()).length > 0) since = new WeakSet();
@@ -100,14 +95,14 @@ export function createTlsServer(
 const shownOn = new WeakMap<tls.TLSSocket, readonly X509Certificate[]>();
 
 /**
- * Node gives a client's chain only to the first who asks, and asks itself at the end of the handshake. `keylog` is the
- * only event that has the socket before then.
+ * Node gives a client's chain only to the first who asks, and asks itself at the end of the handshake. It also
+ * closes a socket with a bad certificate before it reports that. `keylog` is the only event that has the socket before then.
  */
 function keepChain(_secret: Buffer, socket: tls.TLSSocket): void {
   socket.prependOnceListener('secure', () => shownBy(socket));
 }
 
-/** A client's certificate, and then the others that it has sent, if the server has client CAs. */
+/** A client's certificate, and then the others that it has sent. They outlast the socket. */
 export function shownBy(socket: tls.TLSSocket): readonly X509Certificate[] {
   const known = shownOn.get(socket);
   if (known !== undefined) return known;

@@ -99,7 +99,7 @@ describe.skipIf(process.platform !== 'linux')('whether clients are served', { ti
     at = await consoles.again(at, resources);
   });
 
-  it('is stopped by authentication that no client is ready for, but not by one such client among others', async () => {
+  it('is stopped by authentication that no client is ready for, and impaired once another is served', async () => {
     await enableAuth(await keepPutting());
     const refused = await viewWhere(({ health }) => health.level === 'bad');
     expect(refused.health.headline).toMatch(/^Clients are refused/);
@@ -109,8 +109,9 @@ describe.skipIf(process.platform !== 'linux')('whether clients are served', { ti
     expect(pathsThatAre('ok')(refused)).toBe(9);
 
     await keepPutting('alice');
-    const mixed = await viewWhere(({ health }) => health.level === 'ok');
-    expect(mixed.nodes[0]?.sample?.serving?.refusal?.reason).toBe('unauthenticated');
+    await viewWhere(
+      ({ health }) => health.headline === 'Some clients are refused: operator at 127.0.0.1 is locked out.',
+    );
   });
 
   it('believes the peers of nodes whose hosts it cannot log in to', async () => {

@@ -184,7 +184,7 @@ test('refused handshakes have their reason and address, and a port check is none
   const refusedHandshakes = { expired: 1, untrusted: 1, noCertificate: 1, protocol: 1, aborted: 1 };
   await expect.poll(() => meter.totals().refusedHandshakes).toEqual(refusedHandshakes);
   expect(meter.sample(0).top).toContainEqual(expect.objectContaining({ address: '127.0.0.7', refusedHandshakes }));
-  expect(failed.mock.calls.flatMap(([who]) => who.client.certificate ?? [])).toEqual(['old', 'stranger']);
+  expect(failed.mock.calls.flatMap(([{ who }]) => who.client.certificate ?? [])).toEqual(['old', 'stranger']);
 });
 
 test('connections that the node turns away count once', async () => {

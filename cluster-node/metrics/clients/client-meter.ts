@@ -17,7 +17,7 @@ import { clientKey, LISTED_ROWS, mergeClients, mergeTraffic, type Traffic, topOf
 import { LatencyWindow } from '../latency.ts';
 import type { CallSink, CountedCall } from './counted-call.ts';
 import { Standing, UsageCounter } from './counter.ts';
-import { FailureSeries, LONGEST_BACK_OFF_MS, type Series, WRITES, WriteWatch } from './failure-series.ts';
+import { FailureSeries, LONGEST_BACK_OFF_MS, type Series, WriteWatch } from './failure-series.ts';
 import { Lockouts } from './lockouts.ts';
 import type { MethodMeter } from './method-meter.ts';
 import { TrafficWindow } from './traffic-window.ts';
@@ -67,7 +67,7 @@ export class ClientMeter implements CallSink {
     this.#total.add(outcome, call.receivedBytes, call.sentBytes);
     const client = this.#window.add(call, outcome, nowMs);
     if (outcome === null && !call.isDelivering) return;
-    if (WRITES.has(method.name)) this.writes.take(outcome, nowMs);
+    if (call.isWrite) this.writes.take(outcome, nowMs, nowMs - call.startedAtMs);
     // A console needs no user, so it may be served while no client is.
     const isClient = !isConsole(call.who.client);
     if (outcome === null || outcome === 'ok' || outcome === 'rejected') {
@@ -75,7 +75,7 @@ export class ClientMeter implements CallSink {
       if (method.serves && isClient) {
         this.#standing.served(nowMs);
         this.#series.served();
-        this.lockouts.served(call.who, nowMs);
+        this.lockouts.served(call, nowMs);
       }
     } else if (callOutcomes[outcome].isFailure) {
       client.lastFailure = { method: method.name, outcome };
@@ -83,7 +83,7 @@ export class ClientMeter implements CallSink {
       if (isClient) {
         this.#standing.failed(nowMs);
         this.#series.failed(outcome, nowMs, client.standing.servedAtMs !== null);
-        this.lockouts.failed(call.who, outcome, nowMs);
+        this.lockouts.failed(call, outcome, nowMs);
       }
     }
     if (!method.isTimed) return;
@@ -96,7 +96,7 @@ export class ClientMeter implements CallSink {
   onHandshakeRefused(address: string, reason: HandshakeRefusal, name = ''): void {
     const client = { address, certificate: null, user: null };
     const claimed = { ...client, certificate: name.slice(0, LONGEST_NAME) || null };
-    this.lockouts.failed({ key: clientKey(claimed), client: claimed }, reason, this.nowMs());
+    this.lockouts.failed({ who: { key: clientKey(claimed), client: claimed }, isWrite: false }, reason, this.nowMs());
     const { refusedHandshakes, standing } = this.#window.client({ key: clientKey(client), client });
     for (const counts of [this.#refused, refusedHandshakes]) counts[reason] = (counts[reason] ?? 0) + 1;
     // It is meant to be refused, so no client has failed.

@@ -1,6 +1,7 @@
 /** One call, from its headers to its end. The transport and the method say what happens, and the meter counts it. */
 import type { CallOutcome, Client } from '../../contract/client-calls.ts';
 import { type EtcdError, etcdErrors, grpcCode } from '../../machine/errors.ts';
+import { WRITES } from './failure-series.ts';
 import type { MethodMeter } from './method-meter.ts';
 import { outcomeOf } from './outcome.ts';
 
@@ -29,6 +30,8 @@ export class CountedCall {
   prefix: string | null = null;
   /** What is sent now is a watcher's events, so its client is served. */
   isDelivering = false;
+  /** It changes keys. A transaction does, until it is known to only read. */
+  isWrite: boolean;
   /** Not counted yet. */
   receivedBytes = 0;
   sentBytes = 0;
@@ -39,6 +42,7 @@ export class CountedCall {
     this.#sink = sink;
     this.method = method;
     this.who = who;
+    this.isWrite = WRITES.has(method.name);
     this.startedAtMs = sink?.nowMs() ?? 0;
     if (sink !== null) method.started += 1;
   }

@@ -14,6 +14,9 @@ const BACK_OFF_FACTOR = 2.5;
 /** A person who mistypes a password twice is no finding. */
 export const FEWEST_FAILURES = 3;
 
+/** A write that gives the cluster less time says more about its client. */
+const SHORTEST_DEADLINE_MS = 500;
+
 export const WRITES: ReadonlySet<string> = new Set(['KV/Put', 'KV/Txn', 'KV/DeleteRange']);
 
 export type FailureKind = CallOutcome | HandshakeRefusal;
@@ -114,11 +117,11 @@ export class WriteWatch {
   #wroteAtMs: number | null = null;
   #timeouts: FailureStreak | null = null;
 
-  take(outcome: CallOutcome | null, nowMs: number): void {
+  take(outcome: CallOutcome | null, nowMs: number, tookMs: number): void {
     if (outcome === 'ok') {
       this.#wroteAtMs = nowMs;
       this.#timeouts = null;
-    } else if (outcome === 'timedOut') {
+    } else if (outcome === 'timedOut' && tookMs >= SHORTEST_DEADLINE_MS) {
       if (this.#timeouts === null || nowMs - this.#timeouts.failedAtMs > 2 * GIVEN_UP_MS)
         this.#timeouts = new FailureStreak(nowMs);
       this.#timeouts.add(nowMs);
@@ -128,7 +131,7 @@ export class WriteWatch {
   read(nowMs: number): Pick<ServingReport, 'wroteMsAgo' | 'writesTimeOutForMs'> {
     return {
       ...(this.#wroteAtMs !== null && { wroteMsAgo: Math.round(nowMs - this.#wroteAtMs) }),
-      ...(this.#timeouts?.goesOn(nowMs) && { writesTimeOutForMs: Math.round(nowMs - this.#timeouts.beganAtMs) }),
+      writesTimeOutForMs: this.#timeouts?.goesOn(nowMs) ? Math.round(nowMs - this.#timeouts.beganAtMs) : 0,
     };
   }
 }

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { clientKey } from '../../contract/traffic.ts';
-import type { FailureKind } from './failure-series.ts';
+import { type FailureKind, WriteWatch } from './failure-series.ts';
 import { Lockouts } from './lockouts.ts';
 
 function who(certificate: string | null, user: string | null = null, address = '10.0.0.9') {
   const client = { address, certificate, user };
-  return { key: clientKey(client), client };
+  return { who: { key: clientKey(client), client }, isWrite: false };
 }
 
 /** The shop is served for 5 s, and a monitor at its address all the time. Then somebody is refused for 5 s. */
@@ -48,4 +48,26 @@ it('finds a client among any number of strangers, and forgets that when it is se
   expect([lockouts.read(5000).length, lockouts.refusesOnlyStrangers]).toEqual([1, false]);
   lockouts.served(who('shop'), 6000);
   expect(lockouts.read(6000)).toEqual([]);
+});
+
+it('finds a writer that may still read', () => {
+  const lockouts = new Lockouts();
+  const write = { ...who('shop'), isWrite: true };
+  lockouts.served(write, 0);
+  for (const atMs of [1000, 3000, 5000]) {
+    lockouts.served(who('shop'), atMs);
+    lockouts.failed(write, 'denied', atMs);
+  }
+  expect(lockouts.read(5000)).toEqual([{ client: 'shop at 10.0.0.9', failure: 'denied' }]);
+});
+
+it.each([
+  [500, 4000],
+  [499, 0],
+])('counts writes that time out after %i ms for %i ms, until one succeeds', (tookMs, writesTimeOutForMs) => {
+  const writes = new WriteWatch();
+  for (const atMs of [1000, 3000, 5000]) writes.take('timedOut', atMs, tookMs);
+  expect(writes.read(5000)).toEqual({ writesTimeOutForMs });
+  writes.take('ok', 6000, 1);
+  expect(writes.read(7000)).toEqual({ writesTimeOutForMs: 0, wroteMsAgo: 1000 });
 });

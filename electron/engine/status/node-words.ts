@@ -156,7 +156,7 @@ export function reasonOf(member: MemberStatus, status: ClusterStatus): Reason {
     case 'stopped':
       return be('stopped');
     case 'failed':
-      return failedFor(member.service, status);
+      return reasonOfError(member.service) ?? failedFor(member.service, status);
     case 'starting':
       return reasonOfError(member.service) ?? startingFor(member.service);
     case 'unknown':

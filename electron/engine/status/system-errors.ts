@@ -37,6 +37,10 @@ const words = {
     mend: ({ host }, { path = 'the data' }) =>
       `On ${host}, mount the file system of ${path} for writing, and check it first if dmesg shows errors`,
   },
+  fileTooLarge: {
+    what: 'write, because the size of files is limited',
+    mend: ({ node, host }) => `On ${host}, lift the limit on the size of files for ${node} (LimitFSIZE, ulimit -f)`,
+  },
   nameUnresolved: {
     what: 'resolve a host name',
     mend: ({ host }, { address }) => `Make the name ${address} resolve on ${host}, in DNS or in /etc/hosts`,
@@ -56,6 +60,7 @@ export function errorKindOf({ exitReason, systemError }: Erred): keyof typeof wo
   // The plan mends keys and configurations that may not be read.
   if (exitReason === 'accessDenied' || (exitReason === undefined && isDenied(systemError))) return 'accessDenied';
   if (exitReason === 'diskReadOnly') return 'readOnly';
+  if (systemError?.code === 'EFBIG') return 'fileTooLarge';
   if (isUnresolved(systemError)) return 'nameUnresolved';
   if (exitReason !== 'portUnavailable') return null;
   if (systemError?.code === 'EADDRINUSE') return 'portTaken';
@@ -80,7 +85,10 @@ export function reasonOfError(erred: Erred | null): { one: string; many: string 
 export function adviceOnError(names: Names, erred: Erred): Advice | null {
   const kind = errorKindOf(erred);
   if (kind === null) return null;
-  const text = `${words[kind].mend(names, erred.systemError ?? {})}; ${names.node} goes on by itself.`;
+  const mend = words[kind].mend(names, erred.systemError ?? {});
+  if (kind === 'fileTooLarge')
+    return advice(`${mend}. Then start it.`, { kind: 'showHost', ...names }, { kind: 'startNode', ...names });
+  const text = `${mend}; ${names.node} goes on by itself.`;
   if (kind === 'readOnly') return advice(text, { kind: 'readRunbook', runbook: 'disk-or-host-dead' });
   return advice(text, { kind: 'showHost', ...names }, { kind: 'showLog', ...names });
 }

@@ -30,7 +30,9 @@ const COMBINATIONS: readonly (readonly Cure[])[] = [
 /** undefined: there is nothing to do. */
 export function wayOutOf(status: ClusterStatus, diagnoses: readonly Diagnosis[]): ClusterView['wayOut'] {
   const change = ownChangeOf(status);
-  const goesFirst = change?.state === 'blocking' || (change?.state === 'running' && diagnoses.length === 0);
+  const goesFirst =
+    change?.state === 'blocking' ||
+    (change?.state === 'running' && (diagnoses.length === 0 || verdictOf(status).level !== 'bad'));
   const repair = goesFirst ? null : firstRepair(status, diagnoses);
   const next = repair ?? change?.advice;
   return next === undefined

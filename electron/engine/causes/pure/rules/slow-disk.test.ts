@@ -31,8 +31,8 @@ test('slow syncs are found with their period, if they last', () => {
 });
 
 test.for([
-  [1, 25],
-  [10, 50],
+  [1, 50],
+  [15, 75],
   [40, 100],
 ] as const)('a disk that usually takes %i ms is slow from %i ms', ([usualMs, slowMs]) => {
   const counts = [slowMs - 1, slowMs].map(
@@ -42,8 +42,8 @@ test.for([
 });
 
 test('the time in which the process was paused does not count for slow syncs', () => {
-  expect(found(seconds(3, { fsyncP50Ms: 200, longestPauseMs: 176 }))).toEqual([]);
-  expect(found(seconds(3, { fsyncP50Ms: 200, longestPauseMs: 175 }))).toHaveLength(1);
+  expect(found(seconds(3, { fsyncP50Ms: 200, longestPauseMs: 151 }))).toEqual([]);
+  expect(found(seconds(3, { fsyncP50Ms: 200, longestPauseMs: 150 }))).toHaveLength(1);
 });
 
 test('one sync of half a second is a stall, unless the process was paused in that sample or the one before', () => {

@@ -16,9 +16,9 @@ import {
 import { type Episode, episodesOf, lengthOf, periodOf, widened } from '../periods.ts';
 import { highest, limitOver, lowest, median, total, usual } from '../statistics.ts';
 import { duration, percent } from '../words.ts';
-import { DISK_HANGS_AFTER_MS } from '../../../../../cluster-node/contract/conditions.ts';
+import { DISK_HANGS_AFTER_MS, SLOW_SYNC_MS } from '../../../../../cluster-node/contract/conditions.ts';
 
-const SLOW_MS = { atLeast: 25, atMost: 100 };
+const SLOW_MS = { atLeast: SLOW_SYNC_MS, atMost: 2 * SLOW_SYNC_MS };
 /** One sync of this length is enough. Shorter ones must continue for `LASTING_MS`. */
 const STALL_MS = 500;
 const LASTING_MS = 1500;
