@@ -53,6 +53,7 @@ export class Alerter {
   #couriers: readonly Courier[] = [];
   #now: Moment = { nowMs: 0, unixMs: 0 };
   #lookedAtMs: number | null = null;
+  #aloneAtMs = -Infinity;
   #isOutUnderLeader = false;
   #led: { sinceMs: number; atMs: number } | null = null;
 
@@ -116,8 +117,11 @@ export class Alerter {
     this.unheard = this.isServed ? [] : others.filter((slot) => !vitals.hears.includes(slot));
     const turn = { ...this.#now, afterMs, silences: this.#silences(), isServed: this.isServed };
     this.#board.take({ ...turn, findings, self, receivers: receivers.map(({ name }) => name) });
-    // A node that has just started, or has missed a change of the settings, may know less than the others.
-    const isBehind = nowMs < Math.min(afterMs, FRESH_MS) || peers.some(([, { revision }]) => revision > this.#revision);
+    if (vitals.hears.length === 0) this.#aloneAtMs = nowMs;
+    const hasRejoined = vitals.hears.length > 0 && nowMs - this.#aloneAtMs <= LONGEST_STEP_MS;
+    // A node that has just started or rejoined, or has missed a change of the settings, may know less than the others.
+    const isBehind =
+      hasRejoined || nowMs < Math.min(afterMs, FRESH_MS) || peers.some(([, { revision }]) => revision > this.#revision);
     // Nodes that serve do not fetch the report of one that is cut off, so it goes last.
     const isLast = findings.isServed && !this.isServed && peers.some(([slot]) => !vitals.hears.includes(slot));
     const before = peers.filter(([slot, { revision }]) => (slot < self || isLast) && revision === this.#revision);

@@ -88,6 +88,7 @@ it.for([
     /stop the process that listens on 10.0.0.2:2379/,
   ],
   ['portUnavailable', { code: 'ENOTFOUND', address: 'db2.lan' }, /name db2.lan resolve/],
+  ['diskFailed', { code: 'EFBIG' }, /LimitFSIZE/],
   ['accessDenied', { code: 'EACCES', path: '/data' }, /\/data .*chown/],
 ] as const)('shows a crash loop as a failure, with its error: %s %j', ([exitReason, systemError, step]) => {
   const service = { state: 'restarting', restarts: 5, exitReason, systemError } as const;

@@ -25,6 +25,8 @@ const RESOLVED_WITHIN_SECONDS = 45;
 const SENDER = { clusterId: '', cluster: CLUSTER, node: '', consoleUrl: undefined };
 const thresholds = thresholdsSchema.parse({});
 
+const isConnected = ({ machine }: NodeProcess) => reaches({ isReachable: true }, machine);
+
 export class Incident {
   readonly #world: World;
   readonly #fleet: LiveFleet;
@@ -33,6 +35,8 @@ export class Incident {
   readonly #trend = new ClusterTrend(null);
   /** The critical alerts at a receiver in the writer's network. */
   readonly #pages: ('firing' | 'resolved')[] = [];
+  /** The nodes that reached the receiver a second ago. In its first second back, a node may repeat another's page. */
+  #connected: readonly NodeProcess[] = [];
   #redSeconds = 0;
 
   constructor(world: World, fleet: LiveFleet) {
@@ -105,6 +109,7 @@ export class Incident {
         if (gossip !== null && other !== process && reaches(machine, other.machine))
           this.#alerterOf(other).hear(node.self.memberSlot, gossip);
     }
+    this.#connected = running.filter(isConnected);
   }
 
   #alerterOf(process: NodeProcess): Alerter {
@@ -116,7 +121,7 @@ export class Incident {
       self: self.memberSlot,
       kept: known?.alerter.kept.text() ?? null,
       send: async (_, notices) => {
-        if (!reaches({ isReachable: true }, process.machine)) return undelivered('refused', 'no route');
+        if (!isConnected(process) || !this.#connected.includes(process)) return undelivered('refused', 'no route');
         for (const { labels, isFiring, summary } of notices.map((notice) => itemOf(notice, SENDER))) {
           this.#world.story.tell(`${self.name} sends: ${isFiring ? labels['severity'] : 'resolved'} ${summary}`);
           if (labels['severity'] === 'critical') this.#pages.push(isFiring ? 'firing' : 'resolved');

@@ -53,6 +53,7 @@ const alarms: Readonly<Partial<Record<AlarmKind, string>>> = {
 /** The system's error says more than the exit or alarm that it led to. */
 function causeOfError(erred: Erred): string | null {
   const kind = errorKindOf(erred);
+  if (kind === 'fileTooLarge') return 'failed';
   if (kind === 'addressMissing') return 'addressChanged';
   return kind === 'accessDenied' || kind === 'nameUnresolved' ? kind : null;
 }
