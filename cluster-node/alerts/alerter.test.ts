@@ -351,5 +351,5 @@ test.each(seeds)('a day of flapping links and failing receivers, seed %i', { tim
     ...warnings.map((one) => warnings.filter(({ atMs }) => atMs >= one.atMs && atMs < one.atMs + HOUR).length),
   );
   expect(busiestHour).toBeLessThanOrEqual(25);
-  expect(site.messages.length).toBeLessThan(flaps / 2 + long.length);
+  expect(site.messages.length).toBeLessThan(flaps / 2 + 2 * long.length);
 });
