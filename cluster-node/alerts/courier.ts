@@ -18,6 +18,8 @@ export interface SendFailure {
   readonly kind: 'undelivered' | 'partial';
   readonly cause: DeliveryCause;
   readonly reason: string;
+  /** The recipients that the server has put off for now, as in greylisting. */
+  readonly deferred?: string[];
 }
 
 export function undelivered(cause: DeliveryCause, reason: string): SendFailure {
@@ -50,6 +52,12 @@ export const REPEAT_MS = 60_000;
 const FIRST_RETRY_MS = 5000;
 /** A receiver may have taken a message that it did not confirm, so attempts become rare. */
 const LONGEST_RETRY_MS = 300_000;
+const MOST_DEFERRED = 16;
+
+interface Deferred {
+  readonly receiver: Receiver;
+  readonly notices: readonly Notice[];
+}
 
 export class Courier {
   readonly receiver: Receiver;
@@ -61,6 +69,8 @@ export class Courier {
   /** The notices of the last attempt. */
   #tried: ReadonlySet<string> = new Set();
   #retry = { atMs: 0, afterMs: 0 };
+  /** Mails that some recipients still lack, oldest first. Only this node knows of them. */
+  #deferred: Deferred[] = [];
   #repeatAtMs = 0;
   #sendingSinceMs: number | null = null;
   /** When a peer's attempt, or a slow one of this node, was last under way. */
@@ -91,6 +101,7 @@ export class Courier {
       this.#retry = { atMs: 0, afterMs: 0 };
       if (!this.#keepsFailure) this.failure = null;
     }
+    if (due.length === 0 && this.#deferred.length > 0 && turn.nowMs >= this.#repeatAtMs) void this.#sendDeferred();
     if (due.length === 0 && !(repeats && turn.nowMs >= this.#repeatAtMs)) return;
     if (due.length > 0 && this.#givesWay(turn)) return;
     const isNews = due.some((notice) => !this.#tried.has(nameOf(notice)));
@@ -129,8 +140,9 @@ export class Courier {
     const before = this.#owedSinceMs;
     this.#owedSinceMs = new Map(notices.map(nameOf).map((one) => [one, before.get(one) ?? nowMs]));
     const isRipe = (notice: Notice) => {
-      // A node that was cut off may yet take back what this one has only heard of.
-      const isHearsay = notice.of === 'beginning' && !this.#board.sees(notice.alert);
+      // A node that was cut off may yet take back what this one has only heard of. Spells that add up are over by then.
+      const isHearsay =
+        notice.of === 'beginning' && notice.alert.recurredAtUnixMs === undefined && !this.#board.sees(notice.alert);
       // Alerts of one problem come at nearly the same time, and should share a message.
       const waitMs = afterMs / 5 + (rank + (isHearsay ? 0.5 : 0)) * TURN_MS;
       return nowMs - (this.#owedSinceMs.get(nameOf(notice)) ?? nowMs) >= waitMs;
@@ -144,6 +156,26 @@ export class Courier {
     return this.#board.alerts
       .filter((alert) => isFirst && alert.endedAtUnixMs === null && isTold(alert))
       .map((alert) => ({ alert, of: 'beginning' }));
+  }
+
+  #deferredBy(failure: SendFailure | null, notices: readonly Notice[]): Deferred[] {
+    const { receiver } = this;
+    return failure?.deferred && receiver.kind === 'mail'
+      ? [{ receiver: { ...receiver, to: failure.deferred }, notices }]
+      : [];
+  }
+
+  async #sendDeferred(): Promise<void> {
+    const [first, ...later] = this.#deferred as [Deferred, ...Deferred[]];
+    this.#sendingSinceMs = this.#now.nowMs;
+    const failure = await this.#send(first.receiver, first.notices);
+    this.#sendingSinceMs = null;
+    this.#deferred = [
+      ...(failure?.kind === 'undelivered' ? [first] : this.#deferredBy(failure, first.notices)),
+      ...later,
+    ];
+    if (failure !== null) this.#repeatAtMs = this.#now.nowMs + LONGEST_RETRY_MS;
+    this.noteOutcome(failure, this.#now.unixMs);
   }
 
   async #attempt(due: readonly Notice[], repeated: readonly Notice[]): Promise<void> {
@@ -162,6 +194,7 @@ export class Courier {
       return;
     }
     this.noteOutcome(failure, unixMs);
+    this.#deferred = [...this.#deferred, ...this.#deferredBy(failure, due)].slice(-MOST_DEFERRED);
     this.#repeatAtMs = nowMs + REPEAT_MS;
     for (const { alert, of } of due) {
       const isOpenThere = of === 'beginning' || (of === 'missed' && kind === 'alertmanager');

@@ -87,6 +87,7 @@ test('a mail that some recipients get is told apart from one that nobody gets', 
       .on('error', () => undefined)
       .on('line', (line) => {
         if (line === 'RCPT TO:<gone@b>') socket.write('550 unknown\r\n');
+        else if (line === 'RCPT TO:<grey@b>') socket.write('450 later\r\n');
         else if (line === 'DATA') socket.write('354 go on\r\n');
         else if (/^(EHLO |MAIL |RCPT |QUIT$|\.$)/.test(line)) socket.write('250 ok\r\n');
       });
@@ -95,10 +96,11 @@ test('a mail that some recipients get is told apart from one that nobody gets', 
   const mailTo = (...to: string[]) =>
     deliver({ receiver: { ...server, to }, secret: undefined, items, sender }, PATIENT_MS);
   expect(await mailTo('a@b')).toBeNull();
-  expect(await mailTo('a@b', 'gone@b')).toEqual({
+  expect(await mailTo('a@b', 'gone@b', 'grey@b')).toEqual({
     kind: 'partial',
     cause: 'mailAddresses',
-    reason: 'it refused gone@b',
+    reason: 'it refused gone@b (SMTP 550), grey@b (SMTP 450)',
+    deferred: ['grey@b'],
   });
   expect(await mailTo('gone@b')).toMatchObject({ kind: 'undelivered' });
 });

@@ -19,6 +19,7 @@ interface Mail {
 type MailError = Error & {
   code?: string | undefined;
   originalCode?: string | undefined;
+  recipient?: string | undefined;
   command?: string | undefined;
   response?: string | undefined;
   responseCode?: number | undefined;
@@ -57,10 +58,10 @@ export async function sendMail(receiver: MailReceiver, mail: Mail, signal: Abort
     greetingTimeout: GREETING_MS,
     socketTimeout: ANSWER_MS,
   });
-  const { promise, resolve, reject } = Promise.withResolvers<string[]>();
+  const { promise, resolve, reject } = Promise.withResolvers<readonly MailError[]>();
   const send = () =>
     smtp.send({ from, to }, composed(receiver, mail), (error, sent) =>
-      error ? reject(error) : resolve(sent?.rejected ?? []),
+      error ? reject(error) : resolve(sent?.rejectedErrors ?? []),
     );
   socket.on('error', reject);
   smtp.on('error', reject).on('end', () => reject(new OutboundError('closed', 'it closed the connection')));
@@ -73,8 +74,12 @@ export async function sendMail(receiver: MailReceiver, mail: Mail, signal: Abort
     const refused = await promise;
     smtp.quit();
     setTimeout(() => socket.destroy(), QUIT_MS).unref();
-    const reason = `it refused ${refused.join(', ')}`.slice(0, LONGEST_REASON);
-    return refused.length === 0 ? null : { kind: 'partial', cause: 'mailAddresses', reason };
+    const deferred = refused.flatMap(({ recipient, responseCode = 500 }) => (responseCode < 500 && recipient) || []);
+    const named = refused.map(({ recipient, responseCode }) => `${recipient} (SMTP ${responseCode})`);
+    const reason = `it refused ${named.join(', ')}`.slice(0, LONGEST_REASON);
+    return refused.length === 0
+      ? null
+      : { kind: 'partial', cause: 'mailAddresses', reason, ...(deferred.length > 0 && { deferred }) };
   } catch (error) {
     smtp.close();
     socket.destroy();
