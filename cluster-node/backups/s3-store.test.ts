@@ -103,6 +103,14 @@ it('deletes a backup that comes back changed, and writes no note of it', async (
   expect(s3.objects.size).toBe(0);
 });
 
+it('names a backup whose note is damaged', async () => {
+  const { store, put } = await bucket();
+  for (const day of [1, 2]) await put(day);
+  const half = [Buffer.from('{')];
+  await store.write(`${nameOf(1)}.json`, half, await sizeOf(half));
+  expect(await listingOf(store, null)).toMatchObject([{ name: nameOf(2) }, { unread: nameOf(1) }]);
+});
+
 it('lists and prunes the other backups if one is refused', async () => {
   const { s3, store, put } = await bucket();
   for (const day of [1, 2]) await put(day);

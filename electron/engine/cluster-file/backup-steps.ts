@@ -40,6 +40,7 @@ export async function backupSteps(parts: FileParts, given: Given): Promise<Step[
   if (stateOf(before) === stateOf(after)) return [];
   const configure: Step = {
     title: `Set the backups: ${describeBackupSettings(after.duties.backups ?? {})}`,
+    isDuty: true,
     begin: (work) => beginPart(work, backupSettings, { order: { ...change, clusterId: clusterIdOf(work, name) } }),
   };
   return [configure];
