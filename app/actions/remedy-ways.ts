@@ -60,9 +60,7 @@ function wayOf(
       label: 'Destroy the cluster…',
       run: () => ask({ kind: 'clusterDestroy', clusterId, confirmName: '' }),
     },
-    addNode: over('Add a node…', () =>
-      requestedMembers.set({ clusterId, kind: 'add', nodeId: nodes[0]?.nodeId ?? '' }),
-    ),
+    addNode: over('Add a node…', () => requestedMembers.set({ clusterId, kind: 'add', nodeId: '' })),
     recoverCluster: { label: 'Recover…', run: () => askRecovery(clusterId) },
     raiseQuota: {
       label: 'Raise the quota…',

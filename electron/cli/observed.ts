@@ -63,9 +63,15 @@ function silence(): (fleet: FleetSnapshot) => HostView[] {
         nodes.filter((node) => !hasReported(node, faults)).map(({ hostId }) => hostId),
       ),
     );
+    // The host of a node that was never added may have no agent.
+    const outside = new Set(
+      clusters
+        .flatMap(({ nodes }) => nodes.filter(({ standing }) => standing === 'outside'))
+        .map(({ nodeId }) => nodeId),
+    );
     return hosts.filter(({ hostId, nodeIds, sampledAtUnixMs, reachability }) => {
       if (nodeIds.length === 0 || reachability.failure !== null) return false;
-      if (sampledAtUnixMs === null) return true;
+      if (sampledAtUnixMs === null && !nodeIds.every((nodeId) => outside.has(nodeId))) return true;
       if (!heardAtUnixMs.has(hostId)) heardAtUnixMs.set(hostId, atUnixMs);
       return unseen.has(hostId) && atUnixMs - (heardAtUnixMs.get(hostId) ?? 0) < NAMED_WITHIN_MS;
     });

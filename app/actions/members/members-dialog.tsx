@@ -33,7 +33,7 @@ export function MembersDialog(props: {
   onClose: () => void;
 }) {
   const { cluster, kind, nodeId = '', onClose } = props;
-  const form = useMembersForm(kind, cluster.clusterId, nodeId);
+  const form = useMembersForm(kind, cluster, nodeId);
   const [isShown, setShown] = useState(false);
   const [agrees, setAgrees] = useState(false);
   const [typed, setTyped] = useState('');

@@ -16,7 +16,10 @@ export function MembersFormView({ form, cluster }: { form: MembersForm; cluster:
   const nameOf = (hostId: string) => hosts.find((host) => host.hostId === hostId)?.name ?? hostId;
   const replaced = kind === 'replace' ? cluster.nodes.find((node) => node.nodeId === fields.nodeId) : undefined;
   const isOwn = (host: HostView) => host.hostId === replaced?.hostId;
-  const free = hosts.filter((host) => isOwn(host) || cluster.nodes.every((node) => node.hostId !== host.hostId));
+  // An interrupted change is continued on the host of its node, which does not vote yet.
+  const free = hosts.filter(
+    (host) => isOwn(host) || cluster.nodes.every((node) => node.hostId !== host.hostId || node.standing !== 'voter'),
+  );
   const oldFolder = kind === 'replace' && replaced?.hostId === form.fields.hostId ? replaced.dataFolder : undefined;
   return (
     <div className="grid gap-3">

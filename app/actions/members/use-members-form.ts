@@ -1,6 +1,7 @@
 /** The form for a change of members, and the request that it produces. */
 import { useState } from 'react';
 import type { MembersChange } from '../../../electron/contract/members.ts';
+import type { ClusterView } from '../../../electron/contract/model.ts';
 import { folderProblem, portProblem } from '../field-problems.ts';
 
 export type MembersKind = MembersChange['kind'];
@@ -16,8 +17,14 @@ export interface MembersForm {
   readonly change: MembersChange | null;
 }
 
-export function useMembersForm(kind: MembersKind, clusterId: string, nodeId: string): MembersForm {
-  const [fields, setFields] = useState({ ...blank, nodeId });
+export function useMembersForm(kind: MembersKind, { clusterId, nodes }: ClusterView, nodeId: string): MembersForm {
+  const joining = bringsNode(kind) ? nodes.find(({ standing }) => standing !== 'voter') : undefined;
+  const [fields, setFields] = useState({
+    ...blank,
+    nodeId,
+    hostId: joining?.hostId ?? '',
+    folder: joining?.dataFolder ?? '',
+  });
   return {
     kind,
     fields,

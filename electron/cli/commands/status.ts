@@ -190,7 +190,7 @@ function verdictLines(cluster: ClusterView): string[] {
   // Unfinished changes and maintenance have lines of their own.
   const isToldBelow = wayOut?.isOfChange && change?.state !== 'running' && change?.state !== 'unapplied';
   const first = isToldBelow ? [] : (wayOut?.remedies ?? []);
-  const others = besideUndoing(health.remedies);
+  const others = change?.state === 'blocking' ? [] : besideUndoing(health.remedies);
   const below = hintsFor(cluster);
   return [
     ...(level === 'ok' && points.length === 1
@@ -201,6 +201,8 @@ function verdictLines(cluster: ClusterView): string[] {
       .filter((hint) => !below.includes(hint))
       .map((hint) => `  ${hint}`),
     ...wayToRecover(cluster),
+    ...cluster.unfinished.map((sentence) => `unfinished: ${sentence}`),
+    ...below.map((hint) => `  ${hint}`),
   ];
 }
 
@@ -237,8 +239,6 @@ function describeCluster(cluster: ClusterView): Lines {
       `caution: ${caution.cause} ${caution.nextStep}`,
       ...hintsFor(caution).map((hint) => `  ${hint}`),
     ]),
-    ...cluster.unfinished.map((sentence) => `unfinished: ${sentence}`),
-    ...hintsFor(cluster).map((hint) => `  ${hint}`),
     table(['node', 'clients', 'condition', 'promised', 'decided', 'applied', 'behind', 'probes', ...keys], rows),
   ];
 }

@@ -35,17 +35,19 @@ export function PlanCard({ cluster }: { cluster: ClusterView }) {
               {planned.isFetching ? 'Checking…' : 'Check again'}
             </Button>
           )}
-          {!isBegun && plan !== null && (plan.changes > 0 || lacksMembers) && (
-            <Button
-              needsEngine
-              look="primary"
-              disabled={!apply.mayApply}
-              data-testid="apply-run"
-              onClick={() => void apply.apply()}
-            >
-              {started.isAsked ? 'Starting…' : 'Apply this plan'}
-            </Button>
-          )}
+          {!isBegun &&
+            plan !== null &&
+            (plan.changes > 0 || lacksMembers || cluster.change?.remedies?.[0]?.kind === 'applyPlan') && (
+              <Button
+                needsEngine
+                look="primary"
+                disabled={!apply.mayApply}
+                data-testid="apply-run"
+                onClick={() => void apply.apply()}
+              >
+                {started.isAsked ? 'Starting…' : 'Apply this plan'}
+              </Button>
+            )}
           {isBegun && started.operation !== null && !isRunning(started.operation) && (
             <Button needsEngine look={apply.hasFailed ? 'primary' : 'plain'} onClick={apply.startOver}>
               {apply.hasFailed ? 'Plan the remaining steps' : 'Check again'}

@@ -1,4 +1,5 @@
 /** A cluster's settings, the plan that brings its hosts to them, its audit, and apart from these its end. */
+import { useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { ask } from '../../../actions/requests.ts';
 import { Card } from '../../../ui/card.tsx';
@@ -12,8 +13,11 @@ import { UpgradeCard } from './upgrade-card.tsx';
 
 export function SettingsTab({ cluster }: { cluster: ClusterView }) {
   const { clusterId } = cluster;
+  // "Continue" leads here. The card keeps its place while the tab is open.
+  const [isPlanFirst] = useState(cluster.change?.remedies?.[0]?.kind === 'applyPlan');
   return (
     <>
+      {isPlanFirst && <PlanCard cluster={cluster} />}
       <div className="grid grid-cols-[repeat(auto-fit,minmax(420px,1fr))] gap-3.5">
         <Maintenance cluster={cluster} />
         <div className="grid gap-3.5">
@@ -21,7 +25,7 @@ export function SettingsTab({ cluster }: { cluster: ClusterView }) {
           <SharedCard cluster={cluster} />
         </div>
       </div>
-      <PlanCard cluster={cluster} />
+      {!isPlanFirst && <PlanCard cluster={cluster} />}
       <AlertsCard cluster={cluster} />
       <AuditCard cluster={cluster} />
       <Card title="Destroy" aside="cannot be undone" className="mt-6 border-edge">
