@@ -24,6 +24,8 @@ export const alertSchema = z.object({
   condition: z.enum(conditionNames.filter((name) => conditions[name].incident !== undefined)),
   /** The row that was found. It differs from `condition` where earlier releases have no such row. */
   finding: z.enum(conditionNames).optional().catch(undefined),
+  /** The main cause of an outage, whose advice is given. */
+  cause: z.enum(conditionNames).optional().catch(undefined),
   title: z.string(),
   pastTitle: z.string(),
   text: z.string(),

@@ -2,7 +2,7 @@
 import type { Silence } from '../contract/alert-settings.ts';
 import { isOutage } from '../contract/conditions.ts';
 import { conditionNames, conditions } from '../judgement/judge.ts';
-import { type Recurrence, Recurrences, ripeAfterMs } from '../judgement/recurrence.ts';
+import { LONGEST_LOOK_MS, type Recurrence, Recurrences, ripeAfterMs } from '../judgement/recurrence.ts';
 import { type Alert, byUrgency, conditionOf, isSilenced, merged, owed, toldTo } from './alert.ts';
 import type { Findings, PlacedTrouble } from './findings.ts';
 import { LONGEST_TEXT } from './report.ts';
@@ -120,6 +120,7 @@ export class Board {
         conditionNames.indexOf(known.finding ?? known.condition) < conditionNames.indexOf(trouble.condition);
       this.#sight(wasWorse || key !== ownKeyOf(trouble) ? known : { ...known, ...wordsOf(trouble) }, look);
       this.#suspected.delete(suspectOf(trouble));
+      this.#recurrences.forget(trouble);
       return;
     }
     const lastedMs = isOutage(trouble) ? Math.min(trouble.hasLastedMs ?? 0, look.afterMs / 2) : 0;
@@ -138,7 +139,9 @@ export class Board {
   #seeRecurring(key: string, { trouble, beganMsAgo, seenMsAgo }: Recurrence<PlacedTrouble>, look: BoardLook): boolean {
     const known = this.#alerts.get(key);
     const isOpen = known?.endedAtUnixMs === null;
-    if (isOpen ? known.recurredAtUnixMs === undefined || key !== ownKeyOf(trouble) : seenMsAgo > 0) return false;
+    // A spell that is still there may become a lasting one, with an alert of its own.
+    const hasJustEnded = seenMsAgo > 0 && seenMsAgo <= LONGEST_LOOK_MS;
+    if (isOpen ? known.recurredAtUnixMs === undefined || key !== ownKeyOf(trouble) : !hasJustEnded) return false;
     const alert = isOpen ? known : this.#open(trouble, look.unixMs - beganMsAgo, look);
     this.#sight({ ...alert, ...wordsOf(trouble), recurredAtUnixMs: look.unixMs - seenMsAgo }, look);
     return true;
@@ -178,7 +181,7 @@ export class Board {
       alert.endedAtUnixMs === null &&
       (conditionOf(alert).kind === 'nodeDown' || alert.condition === 'alarmStopsVotes') &&
       alert.nodeIds.some((nodeId) => nodeIds.includes(nodeId));
-    if (kind === 'noMargin') return this.alerts.some(isAboutMissing);
+    if (kind === 'noMargin') return lastedMs >= afterMs / 2 && this.alerts.some(isAboutMissing);
     return lastedMs >= ripeAfterMs({ condition }, afterMs);
   }
 
@@ -225,11 +228,12 @@ function momentOf({ nowMs, unixMs }: Moment): Moment {
   return { nowMs, unixMs };
 }
 
-function wordsOf({ condition, title, past, text, where, nodeIds }: PlacedTrouble) {
+function wordsOf({ condition, title, past, text, where, nodeIds, cause }: PlacedTrouble) {
   const short = { text: text.slice(0, LONGEST_TEXT), where: where.slice(0, LONGEST_TEXT) };
   return {
     condition: conditions[condition].formerly ?? condition,
     finding: condition,
+    cause,
     title,
     pastTitle: past.title,
     ...short,

@@ -5,8 +5,8 @@ import { DISK_HANGS_AFTER_MS, type IncidentKind, isOutage } from '../contract/co
 import { listed } from '../contract/wording.ts';
 import { nameIn } from '../judgement/condition.ts';
 import type { Evidence, NodeEvidence } from '../judgement/evidence.ts';
-import { causeOf } from '../judgement/headline.ts';
-import { conditions, judge, type Verdict } from '../judgement/judge.ts';
+import { causeOf, mainCauseOf } from '../judgement/headline.ts';
+import { type ConditionName, conditions, judge, type Verdict } from '../judgement/judge.ts';
 import { type Trouble, troublesOf } from '../judgement/trouble.ts';
 import type { NamedMember, OwnVitals } from './report.ts';
 
@@ -26,6 +26,7 @@ export interface PlacedTrouble extends Trouble {
   readonly nodeIds: readonly string[];
   /** Names and addresses of those nodes, or for an outage, who hears whom. */
   readonly where: string;
+  readonly cause?: ConditionName | undefined;
 }
 
 export interface Findings {
@@ -45,9 +46,11 @@ export function findingsOf(known: Knowledge): Findings {
   const { members, reports } = known;
   const verdict = judge(evidenceOf(known));
   const { hasQuorum } = verdict.situation.quorum;
+  const isStalled = verdict.findings[0]?.condition === 'notCommitting';
   // Nodes that are missing belong to the outage, and what this node cannot see is nobody's trouble.
   const findings = verdict.findings.filter(
-    ({ condition }) => hasQuorum || condition === 'nodeStalls' || conditions[condition].ifPlanned !== 'expected',
+    ({ condition }) =>
+      (hasQuorum && !isStalled) || condition === 'nodeStalls' || conditions[condition].ifPlanned !== 'expected',
   );
   const isUnheard = (nodeId: string) => members.some((one) => one.nodeId === nodeId && !reports.has(one.memberSlot));
   const isUnproven =
@@ -56,7 +59,11 @@ export function findingsOf(known: Knowledge): Findings {
     found: troublesOf({ ...verdict, findings }).map((trouble) => placed(trouble, verdict, known)),
     isServed: hasQuorum === true && verdict.level !== 'bad',
     isUnknown: (alert) =>
-      isOutage(alert) ? isUnproven : underLeader.has(alert.kind) ? !hasQuorum : alert.nodeIds.some(isUnheard),
+      isOutage(alert)
+        ? isUnproven
+        : underLeader.has(alert.kind)
+          ? !hasQuorum || isStalled
+          : alert.nodeIds.some(isUnheard),
   };
 }
 
@@ -119,7 +126,7 @@ function placed(trouble: Trouble, verdict: Verdict, { members, self }: Knowledge
   const cause = isOutage(trouble) ? causeOf(verdict) : null;
   return {
     ...trouble,
-    ...(cause !== null && { text: `${trouble.text} Main cause: ${cause}.` }),
+    ...(cause !== null && { text: `${trouble.text} Main cause: ${cause}.`, cause: mainCauseOf(verdict)?.condition }),
     nodeIds: trouble.kind === 'noMargin' ? missing.map(({ nodeId }) => nodeId) : [],
     where: namesMissing ? `${listed(missing.map(placeOf))}, as seen from ${nameIn({ nodes })(self)}` : '',
   };

@@ -32,13 +32,13 @@ const VALID_MS = 900_000;
 /** How Alertmanager writes that there is no time. */
 const NO_TIME = '0001-01-01T00:00:00Z';
 
-const UNNAMED = { nodes: 'the node', hosts: 'its host', ports: 'for clients' };
+const UNNAMED = { nodes: 'the node', hosts: 'the host', ports: 'for clients' };
 
 export function itemOf({ alert, of }: Notice, { cluster, clusterId }: Sender): Item {
   const { key, text, where, sinceUnixMs, endedAtUnixMs, missedSinceUnixMs, wasCutOff } = alert;
   const { kind, level } = conditionOf(alert);
   const { advice, runbook } = conditions[alert.finding ?? alert.condition];
-  const todo = advice?.(UNNAMED);
+  const todo = ((alert.cause && conditions[alert.cause].advice) ?? advice)?.(UNNAMED);
   const missed = missedSinceUnixMs === null ? '' : `It has come and gone since ${timeOf(missedSinceUnixMs)}.`;
   const lines =
     endedAtUnixMs === null

@@ -124,3 +124,14 @@ test('a node whose cable flaps pages nobody', async () => {
   expect(told(site)).toEqual([]);
   expect(told(site, 'warning')).toContain('+ node-1 of orders did not answer again and again');
 });
+
+test('an outage that flickered does not count towards the next, which gets the advice of its cause', async () => {
+  const site = await calm();
+  await freeze(site, [2, 3], [5, 2, 9]);
+  await site.run(120);
+  for (const slot of [2, 3]) site.extras.set(slot, { alarms: [{ kind: 'diskFull', text: 'full' }] });
+  await site.run(30);
+  expect(told(site)).toEqual([...ONE_OUTAGE, ONE_OUTAGE[0]]);
+  const last = site.messages.flatMap(({ notices }) => notices).findLast(({ alert }) => alert.condition === 'noQuorum');
+  expect(itemOf(last!, SENDER).lines.at(-1)).toContain('What to do: Free some space');
+});

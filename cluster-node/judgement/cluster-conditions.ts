@@ -190,7 +190,7 @@ export const warnings = {
         now.quorum.hasQuorum &&
         now.voters.length >= 3 &&
         workingIn(now) === now.quorum.size &&
-        !now.nodes.some(({ absence }) => absence === 'awaited') &&
+        !now.nodes.some(({ absence, memberSlot }) => absence === 'awaited' && now.voters.includes(memberSlot)) &&
         said(
           `${countIn(now)} work, and all of them are needed.`,
           `${countIn(now)} worked, and all of them were needed.`,

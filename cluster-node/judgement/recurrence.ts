@@ -17,7 +17,7 @@ const LONGEST_PAUSE_UNITS = 24;
 /** What planned work causes must last this long, so that a restart is not reported. */
 const PLANNED_UNITS = 6;
 /** One look stands for no more than this. */
-const LONGEST_LOOK_MS = 2000;
+export const LONGEST_LOOK_MS = 2000;
 
 export interface Recurrence<T extends Trouble> {
   /** As last seen, with words that say how often. */
@@ -76,6 +76,11 @@ export class Recurrences<T extends Trouble> {
         seenMsAgo,
       };
     });
+  }
+
+  /** For spells that were reported as one lasting trouble. */
+  forget({ key }: Trouble): void {
+    this.#kept.delete(key);
   }
 
   /** Takes back the spells without a quorum since then, in which it was only the observer that was cut off. */

@@ -1,4 +1,5 @@
 /** Measures how long a leader's proposals have waited. Only a commit ends the wait, so a new election does not hide it. */
+import { STALLED_MS } from '../../judgement/client-service.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
 
 /** Longer gaps between two looks are time in which this process stood still. */
@@ -7,20 +8,27 @@ const LONGEST_STEP_MS = 1000;
 export class Stall {
   #decidedUpTo = 0;
   #waitedMs = 0;
-  #isWaiting = false;
+  #idleMs = 0;
+  /** Commits in a row that each ended a stall. From the second on, a commit is no recovery. */
+  #lateCommits = 0;
 
-  /** 0 unless this node leads and has undecided slots. */
+  /** 0 unless this node leads and has undecided slots, or had them just now. */
   get stalledMs(): number {
-    return this.#isWaiting ? Math.round(this.#waitedMs) : 0;
+    const waitingMs = this.#idleMs === 0 ? Math.round(this.#waitedMs) : 0;
+    return Math.max(waitingMs, this.#lateCommits > 1 ? STALLED_MS : 0);
   }
 
   look(
     { role, undecidedSlots, decidedUpTo }: Pick<CoreStatus, 'role' | 'undecidedSlots' | 'decidedUpTo'>,
     passedMs: number,
   ): void {
-    this.#isWaiting = role === 'leader' && undecidedSlots > 0;
-    if (decidedUpTo !== this.#decidedUpTo) this.#waitedMs = 0;
-    else if (this.#isWaiting) this.#waitedMs += Math.min(passedMs, LONGEST_STEP_MS);
+    const isWaiting = role === 'leader' && undecidedSlots > 0;
+    this.#idleMs = isWaiting ? 0 : this.#idleMs + passedMs;
+    if (decidedUpTo !== this.#decidedUpTo) {
+      this.#lateCommits = this.#waitedMs >= STALLED_MS ? this.#lateCommits + 1 : 0;
+      this.#waitedMs = 0;
+    } else if (isWaiting) this.#waitedMs += Math.min(passedMs, LONGEST_STEP_MS);
+    if (this.#idleMs > STALLED_MS) this.#lateCommits = 0;
     this.#decidedUpTo = decidedUpTo;
   }
 }

@@ -130,7 +130,7 @@ export const kinds: readonly Kind[] = [
 
   // Chosen from daily operations, also without a look at the rules.
   ops('hypervisorPause', ['frozenHost@leader', 'frozenHost@follower'], [4]),
-  ops('powerAndPartition', ['powerCut@leader', 'partition@follower'], [4]),
+  ops('powerAndPartition', ['powerCut@leader', 'noRoute@follower'], [4]),
   ops('firewallRollout', ['firewallRollout'], [4]),
   ops('storageStall', ['hangingDisk', 'hangingDisk', 'hangingDisk'], [4]),
   ops('hangDuringPatching', ['hangingDisk@leader', 'stop@follower'], [4]),

@@ -5,7 +5,8 @@ import type { Thresholds } from '../../../contract/incidents.ts';
 import type { ClusterView } from '../../../contract/model.ts';
 import type { ClusterTrend, Pace } from '../../../../cluster-node/judgement/cluster-trend.ts';
 import type { Situation } from '../../../../cluster-node/judgement/condition.ts';
-import { judge } from '../../../../cluster-node/judgement/judge.ts';
+import type { Evidence } from '../../../../cluster-node/judgement/evidence.ts';
+import { judge, type Verdict } from '../../../../cluster-node/judgement/judge.ts';
 import type { KeptSymptom } from './kept-symptom.ts';
 import { findingPlayerOf, type NodeMoment, playerOf, STEP_MS } from './node-player.ts';
 import { isOfMaintenance, isPlanned } from './planned.ts';
@@ -29,13 +30,14 @@ export function replay(given: Replay): readonly KeptSymptom[] {
   const { facts, cluster, trend, thresholds } = given;
   const log = new SymptomLog();
   const players = facts.nodes.map(playerOf);
+  const judgeAt = judgeOf(given);
   const hosts = facts.nodes.map(hostPlayerOf);
   // The nodes of a new cluster start one after the other, which is not an incident.
   let hasBegun = facts.fromUnixMs > cluster.createdAtUnixMs;
   for (let atUnixMs = facts.fromUnixMs; atUnixMs <= facts.toUnixMs; atUnixMs += STEP_MS) {
     const moments = players.map((play) => play(atUnixMs));
     const slowCommits = trend.take(paceOf(moments, atUnixMs, given), thresholds);
-    const { situation, findings } = judge({ cluster, atUnixMs, slowCommits, ...recordedEvidence(moments, given) });
+    const { situation, findings } = judgeAt(moments, { atUnixMs, slowCommits });
     hasBegun ||= situation.quorum.hasQuorum === true && missingIn(situation).length === 0;
     if (!hasBegun) continue;
     const troubles = [
@@ -64,6 +66,19 @@ export function replay(given: Replay): readonly KeptSymptom[] {
     );
   }
   return log.symptoms;
+}
+
+/** An old sample stands for ten seconds. If nothing is wrong in the first of them, it is not judged again. */
+function judgeOf(given: Replay) {
+  let calm: { readonly moments: readonly NodeMoment[]; readonly verdict: Verdict } | null = null;
+  return (moments: readonly NodeMoment[], now: Pick<Evidence, 'atUnixMs' | 'slowCommits'>): Verdict => {
+    const isSame = ({ sample, absence, alarms }: NodeMoment, at: number) =>
+      sample === calm?.moments[at]?.sample && absence === null && alarms.length === 0;
+    if (calm !== null && !now.slowCommits && moments.every(isSame)) return calm.verdict;
+    const verdict = judge({ cluster: given.cluster, ...now, ...recordedEvidence(moments, given) });
+    calm = verdict.findings.length === 0 ? { moments, verdict } : null;
+    return verdict;
+  };
 }
 
 /** Leaves out space: a node does not know the mount point, by which a live look names the same trouble. */
