@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { isOutage } from '../contract/conditions.ts';
 import { formatDuration, roughly } from '../contract/wording.ts';
+import type { Condition } from '../judgement/condition.ts';
 import { conditions } from '../judgement/judge.ts';
 import { conditionOf } from './alert.ts';
 import type { Notice } from './courier.ts';
@@ -34,11 +35,15 @@ const NO_TIME = '0001-01-01T00:00:00Z';
 
 const UNNAMED = { nodes: 'the node', hosts: 'the host', ports: 'for clients' };
 
+function adviceOf({ alertAdvice, advice }: Condition): string | undefined {
+  return alertAdvice ?? advice?.(UNNAMED);
+}
+
 export function itemOf({ alert, of }: Notice, { cluster, clusterId }: Sender): Item {
   const { key, text, where, sinceUnixMs, endedAtUnixMs, missedSinceUnixMs, wasCutOff } = alert;
   const { kind, level } = conditionOf(alert);
-  const { advice, runbook } = conditions[alert.finding ?? alert.condition];
-  const todo = ((alert.cause && conditions[alert.cause].advice) ?? advice)?.(UNNAMED);
+  const row = conditions[alert.finding ?? alert.condition];
+  const [todo, runbook] = [(alert.cause && adviceOf(conditions[alert.cause])) ?? adviceOf(row), row.runbook];
   const missed = missedSinceUnixMs === null ? '' : `It has come and gone since ${timeOf(missedSinceUnixMs)}.`;
   const lines =
     endedAtUnixMs === null

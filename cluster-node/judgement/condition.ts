@@ -32,7 +32,7 @@ export interface Occurrence {
   readonly ofClients?: ClientFinding;
 }
 
-/** Lists in words. An alert does not know the names, and says "the node" and "its host". */
+/** Lists in words. An alert does not know the names, and says "the node" and "the host". */
 export type Places = Readonly<Record<'nodes' | 'hosts' | 'ports', string>>;
 
 /** Those of the console's remedies that rows recommend. */
@@ -61,6 +61,8 @@ export interface Condition {
   readonly isSummary?: true;
   /** The first remedy does what the first sentence says. Missing: the text says what to do, or its causes do. */
   readonly advice?: (places: Places) => string;
+  /** Replaces `advice` in an alert, whose sender knows less than a console. */
+  readonly alertAdvice?: string;
   readonly remedies?: readonly RemedyKind[];
   readonly runbook?: Runbook;
   /** Its released kind and level in incidents and alerts. Missing: it opens none. */

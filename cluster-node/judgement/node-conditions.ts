@@ -107,6 +107,7 @@ export const nodeConditions = {
     rule: whileAbsent('unreachable', said('Nothing is heard from it.', 'Nothing was heard from it.')),
     says: ['does not answer', 'did not answer'],
     advice: ({ hosts }) => `Check power, network and SSH of ${hosts}.`,
+    alertAdvice: 'See in the status whether the node, its host or the network is down, and bring it back.',
     remedies: ['showHost'],
     runbook: 'disk-or-host-dead',
     diagnosis: ['notReporting', 'bad'],
