@@ -167,7 +167,7 @@ describe.skipIf(!runs)('the console', () => {
     const arm = () =>
       client.alarm({ action: AlarmRequest_AlarmAction.ACTIVATE, alarm: AlarmType.NOSPACE, memberID: 1n });
     await arm();
-    await shown(at('outage'), /Puts are refused[^]*a client has activated an alarm[^]*Disarm the alarm…/);
+    await shown(at('outage'), /Puts are refused[^]*an alarm that a client activated[^]*Disarm the alarm…/);
     await console.page.getByRole('button', { name: 'Disarm the alarm…' }).click();
     await shown(console.page.getByRole('dialog'), /Puts are accepted again/);
     await cluster.runPreviewed();
