@@ -66,4 +66,12 @@ export const deliberate: readonly Deliberate[] = [
       'history query host-1 --metric cpuRatio,misspelt': NOW_WRONG_USE,
     },
   },
+  {
+    against: ['ca067ff4'],
+    why: 'The schema accepts more: addresses with names, and recipients as one text. Missing receivers no longer mean none.',
+    calls: {
+      'cluster file --schema':
+        'schema.properties.alerts.properties.receivers.default is missing; schema.properties.alerts.properties.receivers.items.properties.mail.type is missing; schema.properties.alerts.properties.receivers.items.properties.mail.items is missing; schema.properties.alerts.properties.receivers.items.properties.from.pattern is missing',
+    },
+  },
 ];
