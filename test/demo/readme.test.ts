@@ -1,5 +1,5 @@
 /**
- * The commands of the README, of the tutorial and of the everyday tasks, copied from them, in an empty home as an ordinary user:
+ * The commands of the README, of the tutorial and of the concepts, copied from them, in an empty home as an ordinary user:
  * each ends with the exit code that is documented.
  */
 import { execFile } from 'node:child_process';
@@ -28,7 +28,6 @@ const HOSTS = 4;
 const EXIT_CODES: Readonly<Record<string, readonly number[]>> = {
   // 1: something fails, which may be this machine's disk.
   'host check': [0, 1],
-  'host health': [0, 1],
   // 2: changes are pending.
   'cluster plan orders --hosts': [2],
   'cluster add-node': [2],
@@ -47,7 +46,7 @@ describe.runIf(isBuilt)("the manual's commands", () => {
   const tutorial = commandsOf('docs/start/tutorial.md').filter((command) => !readme.includes(command));
   const commands = [
     ...readme.flatMap((command) => (command.startsWith('synod cluster status') ? [command, ...tutorial] : [command])),
-    ...commandsOf('docs/operating/tasks.md'),
+    ...['concepts/changes', 'operating/console', 'concepts/cluster'].flatMap((page) => commandsOf(`docs/${page}.md`)),
   ];
   let home: string;
 

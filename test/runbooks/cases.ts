@@ -198,8 +198,8 @@ export const cases: Readonly<Record<Runbook, RunbookCase>> = {
       'What to do': ({ site }) => site.addHosts(['db1', 'db2', 'db3', 'db4']),
     },
     after: {
-      'Without the key: put a new authority in place': ({ site }) => site.succeeds('etcdctl put old files'),
-      async 'Move the clients, then drop the old authority'(testbed) {
+      'Without the key: put a new CA in place': ({ site }) => site.succeeds('etcdctl put old files'),
+      async 'Move the clients, then drop the old CA'(testbed) {
         testbed.client.close();
         testbed.client = await testbed.site.newClient();
       },

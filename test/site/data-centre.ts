@@ -1,4 +1,4 @@
-/** The site of docs/operating/data-centre.md in a lab, and an operator's shell that has the page's files. */
+/** The data centre of docs/operating/networks.md in a lab, and an operator's shell that has the page's files. */
 import { type ChildProcess, execFile, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -36,7 +36,8 @@ export class DataCentre {
 
   async open(): Promise<void> {
     const lab = (this.#lab = await startLab({ hosts: HOSTS }));
-    this.#page = readFileSync(join(root, 'docs/operating/data-centre.md'), 'utf8')
+    this.#page = readFileSync(join(root, 'docs/operating/networks.md'), 'utf8')
+      .replace(/^.*(?=^## In a data centre)/ms, '')
       .replaceAll('192.0.2.', `10.77.${lab.subnet}.`)
       .replaceAll('10.1.0.', `10.78.${lab.subnet}.`)
       .replaceAll('10.2.0.', `10.79.${lab.subnet}.`);

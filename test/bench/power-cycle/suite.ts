@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- power-cycle`: the drill of docs/operating/own-faults.md, on hosts of the lab (which takes root). A fourth
+ * `npm run bench -- power-cycle`: the drill of docs/operating/faults.md, on hosts of the lab (which takes root). A fourth
  * host, without a node, runs ipmitool against ipmi_sim (Debian's openipmi), which is wired to the lab's power cut. It runs
  * with honest disks, with a console that is killed while the power is off, and with disks that ignore flushes.
  *
@@ -21,7 +21,7 @@ import { installPackages } from '../../lab/packages.ts';
 import { Testbed } from '../incidents/testbed.ts';
 import { Bmc } from './bmc.ts';
 
-const MANUAL = new URL('../../../docs/operating/own-faults.md', import.meta.url);
+const MANUAL = new URL('../../../docs/operating/faults.md', import.meta.url);
 const DEADLINE_MS = 180_000;
 const say = (line: string) => process.stdout.write(`${line}\n`);
 
