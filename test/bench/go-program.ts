@@ -9,6 +9,6 @@ export function goObstacle(): string | null {
   return [GO_CLIENT, GO].every(existsSync) ? null : "Debian's golang-go and golang-etcd-server-dev are not installed";
 }
 
-export async function buildGoProgram(source: string, program: string): Promise<void> {
-  await run(['env', ...goSettings, GO, 'build', '-o', program, source], { timeoutMs: 600_000 });
+export async function buildGoProgram(sources: string | readonly string[], program: string): Promise<void> {
+  await run(['env', ...goSettings, GO, 'build', '-o', program, ...[sources].flat()], { timeoutMs: 600_000 });
 }

@@ -29,6 +29,7 @@
  *   power-cycle  a drill cuts a lab host's power with ipmitool, with honest disks and with disks that ignore flushes
  *   telemetry  what watching 100 hosts and 50 nodes costs the engine
  *
+ * `--etcd PATH` names the etcd to compare with. Without it: ~/.cache/synod-test/etcd-3.6/etcd if that exists, else etcd 3.5.
  * `npm run bench -- SUITE --help` tells what else a suite takes.
  */
 import { readFileSync } from 'node:fs';
@@ -56,6 +57,7 @@ import { benchNode } from './node/suite.ts';
 import { benchPackets } from './packets/suite.ts';
 import { benchPatchDay } from './patch-day/suite.ts';
 import { benchPatroni } from './patroni.ts';
+import { choosePeer } from './peer-etcd.ts';
 import { benchPowerCycle } from './power-cycle/suite.ts';
 import { benchRecorder } from './recorder.ts';
 import { benchRecovery } from './recovery/suite.ts';
@@ -103,7 +105,7 @@ function usageIn(file: string): string {
   return `${comment.replace(/^\/\*\*|^ \* ?/gm, '').trim()}\n`;
 }
 
-const [name = '', ...args] = process.argv.slice(2);
+const [name = '', ...args] = choosePeer(process.argv.slice(2));
 const suite = Object.hasOwn(suites, name) ? suites[name] : undefined;
 if (name === '--help' || args.includes('--help')) process.stdout.write(usageIn(suite?.file ?? 'main.ts'));
 else if (suite)

@@ -1,20 +1,32 @@
 /** Runs a work of load.go against the clusters, turn about, and measures the CPU time of their nodes meanwhile. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { dirname, join } from 'node:path';
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import * as z from 'zod';
-import { condaFolder } from '../../clients/programs.js';
 import { buildGoProgram } from '../go-program.ts';
-import { type BenchCluster, leaderOf } from '../node/clusters.ts';
+import { type BenchCluster, type BenchNode, leaderOf } from '../node/clusters.ts';
 import type { Sample } from '../node/figures.ts';
 import { cpuMsOf } from '../node/process-usage.ts';
 import { atRest, type Bench } from '../node/throughput.ts';
 
-const PROGRAM = join(dirname(condaFolder), 'load');
-const DEADLINE_MS = 120_000;
+const PROGRAM = join(import.meta.dirname, '../../../node_modules/.cache/bench-load');
+const DEADLINE_MS = 300_000;
 
-const resultSchema = z.object({ figure: z.number(), operations: z.number(), clientCpuMs: z.number() });
+const resultSchema = z
+  .object({ figure: z.number(), operations: z.number(), clientCpuMs: z.number() })
+  .catchall(z.number());
+
+/** What a work may `ask` for. */
+const requests: Readonly<Record<string, (node: BenchNode, cluster: BenchCluster) => Promise<unknown>>> = {
+  rest: (_, cluster) => atRest([cluster]),
+  kill: (node) => node.kill(),
+  start: (node, cluster) => {
+    node.start();
+    return leaderOf(cluster, DEADLINE_MS);
+  },
+};
 
 interface Load {
   readonly work: string;
@@ -22,7 +34,11 @@ interface Load {
 }
 
 export function buildLoad(): Promise<void> {
-  return buildGoProgram(join(import.meta.dirname, 'load.go'), PROGRAM);
+  const sources = readdirSync(import.meta.dirname).filter((name) => name.endsWith('.go'));
+  return buildGoProgram(
+    sources.map((name) => join(import.meta.dirname, name)),
+    PROGRAM,
+  );
 }
 
 export async function measureLoad(bench: Bench, load: Load & { readonly rounds: number }): Promise<Sample[]> {
@@ -44,23 +60,36 @@ async function measureOnce(cluster: BenchCluster, { work, count }: Load) {
   if (files === null) throw new Error(`${cluster.name} was started without TLS for clients`);
   const nodes = [leader, ...cluster.nodes.filter((node) => node !== leader)];
   const pids = await Promise.all(nodes.map((node) => node.pid()));
-  const nodesCpuMs = () => pids.reduce((sum, pid) => sum + cpuMsOf(pid), 0);
   const endpoints = nodes.map(({ clientPort }) => `https://127.0.0.1:${clientPort}`);
   const child = spawn(PROGRAM, [files.ca, files.cert, files.key, work, String(count), ...endpoints], {
-    stdio: ['ignore', 'pipe', 'inherit'],
+    stdio: ['pipe', 'pipe', 'inherit'],
     timeout: DEADLINE_MS,
   });
   const stop = () => child.kill();
   process.once('exit', stop);
-  const lines: { text: string; cpuMs: number }[] = [];
-  createInterface(child.stdout).on('line', (text) => lines.push({ text, cpuMs: nodesCpuMs() }));
-  const [code, signal] = await once(child, 'close').finally(() => process.off('exit', stop));
+  const closed = once(child, 'close').finally(() => process.off('exit', stop));
+  const cpuMs = () => pids.map((pid) => (existsSync(`/proc/${pid}`) ? cpuMsOf(pid) : null));
+  const lines: { text: string; cpuMs: (number | null)[] }[] = [];
+  try {
+    for await (const text of createInterface(child.stdout)) {
+      const [word = '', at] = text.split(' ');
+      const request = requests[word];
+      if (request === undefined) lines.push({ text, cpuMs: cpuMs() });
+      else await request(nodes[Number(at)] as BenchNode, cluster).then(() => child.stdin.write('done\n'));
+    }
+  } catch (error) {
+    stop();
+    throw error;
+  }
+  const [code, signal] = await closed;
   const [begin, end] = lines;
   if (code !== 0 || !begin || !end) throw new Error(`the client of ${cluster.name} ended with ${code ?? signal}`);
-  const { figure, operations, clientCpuMs } = resultSchema.parse(JSON.parse(end.text));
+  const { operations, clientCpuMs, ...figures } = resultSchema.parse(JSON.parse(end.text));
+  // A node that was killed does not count.
+  const usedMs = end.cpuMs.reduce<number>((sum, ms, at) => sum + (ms === null ? 0 : ms - (begin.cpuMs[at] ?? 0)), 0);
   return {
-    figure,
-    'all nodes CPU µs/op': ((end.cpuMs - begin.cpuMs) * 1000) / operations,
+    ...figures,
+    'all nodes CPU µs/op': (usedMs * 1000) / operations,
     'client CPU µs/op': (clientCpuMs * 1000) / operations,
   };
 }

@@ -1,7 +1,7 @@
 // One measurement with etcd's own client: load CA CERT KEY WORK COUNT LEADER FOLLOWER...
 //
 // It prints "begin" when the measured time begins, and the result in JSON when it ends. Every answer is checked, and a
-// wrong one ends the program.
+// wrong one ends the program. The other Go files of this folder add their works in `init`.
 package main
 
 import (
@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"log"
 	"os"
-	"os/exec"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -44,9 +43,19 @@ var works = map[string]func(count int){
 	"prefixes":    prefixes,
 	"list":        list,
 	"beside-list": besideList,
-	"large-pages": largePages,
+	"single":      single,
 	"renew":       renew,
 	"large":       large,
+}
+
+// What `measure` prints. A work may add figures of its own.
+var figures = map[string]float64{}
+
+// Has go-load.ts carry out one of its `requests` on the node of endpoints[node], and waits until that is done.
+func ask(request string, node int) {
+	fmt.Println(request, node)
+	_, err := fmt.Scanln(new(string))
+	check(err)
 }
 
 func check(err error) {
@@ -117,11 +126,10 @@ func measure(operations int, work func(), figure func(took time.Duration) float6
 	fmt.Println("begin")
 	began, cpuBefore := time.Now(), cpuTime()
 	work()
-	check(json.NewEncoder(os.Stdout).Encode(map[string]float64{
-		"figure":      figure(time.Since(began)),
-		"operations":  float64(operations),
-		"clientCpuMs": milliseconds(cpuTime() - cpuBefore),
-	}))
+	figures["figure"] = figure(time.Since(began))
+	figures["operations"] = float64(operations)
+	figures["clientCpuMs"] = milliseconds(cpuTime() - cpuBefore)
+	check(json.NewEncoder(os.Stdout).Encode(figures))
 }
 
 func measureRate(operations int, work func()) {
@@ -177,6 +185,7 @@ func haveObjects(atLeast int) int {
 	client := connect(endpoints)
 	before := countObjects(client)
 	createObjects(client, before, atLeast-before)
+	ask("rest", 0)
 	return countObjects(client)
 }
 
@@ -203,36 +212,16 @@ func list(count int) {
 	measure(objects, func() { listObjects(client, 500, objects) }, milliseconds)
 }
 
-// Both clients use the leader. The list is another process, so that its garbage collector does not delay the puts.
 func besideList(count int) {
-	objects, client, value := haveObjects(count), connect(leader), randomValue(smallBytes)
-	inParallel(1, 100, func(int) { put(client, "small", value) })
-	var slowest time.Duration
-	measure(objects, func() {
-		for listed := listElsewhere(objects); len(listed) == 0; time.Sleep(time.Millisecond) {
-			began := time.Now()
-			put(client, "small", value)
-			if took := time.Since(began); took > slowest {
-				slowest = took
-			}
-		}
-	}, func(time.Duration) float64 { return milliseconds(slowest) })
+	objects, client := haveObjects(count), connect(endpoints)
+	measureBeside(endpoints, objects, func() { listObjects(client, 10_000, objects) })
 }
 
-// The channel gets a value when the list is complete.
-func listElsewhere(objects int) chan bool {
-	lister := exec.Command(os.Args[0], os.Args[1], os.Args[2], os.Args[3], "large-pages", strconv.Itoa(objects), leader[0])
-	lister.Stderr = os.Stderr
-	listed := make(chan bool, 1)
-	go func() {
-		check(lister.Run())
-		listed <- true
-	}()
-	return listed
-}
-
-func largePages(objects int) {
-	listObjects(connect(leader), 10_000, objects)
+func single(count int) {
+	client, value := connect(endpoints), randomValue(smallBytes)
+	measureRate(count, func() {
+		inParallel(1, count, func(at int) { put(client, fmt.Sprint("/single/", at%1000), value) })
+	})
 }
 
 // Starts the watchers, spread over the nodes. The group is done when each has got its number of events, in order.
@@ -241,6 +230,10 @@ func watch(watchers int, prefixOf func(watcher int) string, eventsOf func(watche
 	for at := 0; at < watchConnections; at++ {
 		clients = append(clients, connect([]string{endpoints[at%len(endpoints)]}))
 	}
+	return watchWith(clients, watchers, prefixOf, eventsOf)
+}
+
+func watchWith(clients []*clientv3.Client, watchers int, prefixOf func(int) string, eventsOf func(int) int) *sync.WaitGroup {
 	var hearing sync.WaitGroup
 	hearing.Add(watchers)
 	inParallel(watchConnections, watchers, func(at int) {
@@ -249,13 +242,13 @@ func watch(watchers int, prefixOf func(watcher int) string, eventsOf func(watche
 		check(created.Err())
 		go func() {
 			defer hearing.Done()
-			hear(answers, eventsOf(at))
+			hear(answers, eventsOf(at), smallBytes)
 		}()
 	})
 	return &hearing
 }
 
-func hear(answers clientv3.WatchChan, events int) {
+func hear(answers clientv3.WatchChan, events, valueBytes int) {
 	heard, revision := 0, int64(0)
 	for heard < events {
 		answer, isOpen := <-answers
@@ -264,7 +257,7 @@ func hear(answers clientv3.WatchChan, events int) {
 			log.Fatal("a watch has ended")
 		}
 		for _, event := range answer.Events {
-			if event.Kv.ModRevision <= revision || len(event.Kv.Value) != smallBytes {
+			if event.Kv.ModRevision <= revision || len(event.Kv.Value) != valueBytes {
 				log.Fatalf("after revision %d came %v", revision, event)
 			}
 			revision = event.Kv.ModRevision

@@ -17,16 +17,16 @@ export function resultOf(row: Omit<ClientRow, 'measure' | 'clusters'>, samples: 
   const figures = rowsOf(samples.map((sample) => ({ ...sample, scenario: name })));
   const { values = {}, ratio = null } = figures.find(({ figure }) => figure === row.figure) ?? {};
   const [etcd = null, synod = null] = [values['etcd']?.median, values['synod']?.median];
-  return { name, work, unit, wanted, etcd, synod, ratio: ratio && unit === 'ms' ? 1 / ratio : ratio, figures };
+  return { name, work, unit, wanted, etcd, synod, ratio: ratio && unit !== 'a second' ? 1 / ratio : ratio, figures };
 }
 
 /** In Markdown, as docs/reference/performance.md has it. */
-export function resultTable(results: readonly Result[]): string {
+export function resultTable(results: readonly Result[], peer = 'etcd'): string {
   const shown = (value: number | null) =>
     value === null ? '-' : value < 1000 ? short(value) : Math.round(value).toLocaleString('en-US');
   const lines = results.map(({ name, work, unit, etcd, synod, ratio, wanted }) =>
     [`\`${name}\``, `${work}, ${unit}`, shown(etcd), shown(synod), ratio?.toFixed(2) ?? '-', wanted].join(' | '),
   );
-  const head = '| row | work | etcd | Synod | ratio | aim |\n|---|---|---|---|---|---|\n';
+  const head = `| row | work | ${peer} | Synod | ratio | aim |\n|---|---|---|---|---|---|\n`;
   return head + lines.map((line) => `| ${line} |\n`).join('');
 }

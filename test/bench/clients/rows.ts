@@ -13,13 +13,14 @@ export interface Size {
 export interface ClientRow {
   readonly name: string;
   readonly work: string;
-  /** A time is better when it is shorter. */
-  readonly unit: 'a second' | 'ms';
+  /** In any unit but 'a second', less is better. */
+  readonly unit: string;
   readonly wanted: number;
-  /** Rows with the same name here run on the same clusters. */
-  readonly clusters: 'go' | 'absence' | 'start';
+  /** Rows with the same name here run on the same clusters. If it begins with 'go', they have TLS for clients and are warmed up. */
+  readonly clusters: string;
   /** The row's figure among the samples. */
   readonly figure: string;
+  /** Rows with the same function here share one measurement. */
   readonly measure: (bench: Bench, size: Size) => Promise<Sample[]>;
 }
 
@@ -32,7 +33,17 @@ function goRow(row: Omit<ClientRow, 'clusters' | 'figure' | 'measure'>, count: (
   return { ...row, clusters: 'go', figure: 'figure', measure };
 }
 
+const SLOWEST_PUT = 'slowest put ms';
+
+/** The row on clusters of its own, and a row for the bystander of the same measurement. */
+function withBystander(row: ClientRow): ClientRow[] {
+  const own = { ...row, clusters: `go-${row.name}` };
+  const work = 'slowest small put of another client meanwhile';
+  return [own, { ...own, name: `beside-${row.name}`, work, wanted: 1, figure: SLOWEST_PUT }];
+}
+
 export const clientRows: readonly ClientRow[] = [
+  goRow({ name: 'single', work: 'small puts of a single caller', unit: 'a second', wanted: 1 }, () => 5000),
   goRow(
     {
       name: 'create',
@@ -43,15 +54,18 @@ export const clientRows: readonly ClientRow[] = [
     (rounds) => OBJECTS / rounds,
   ),
   goRow({ name: 'list', work: 'list 30,000 such objects in pages of 500', unit: 'ms', wanted: 1.2 }, () => OBJECTS),
-  goRow(
-    {
-      name: 'beside-list',
-      work: 'slowest small put while another client lists in pages of 10,000',
-      unit: 'ms',
-      wanted: 1,
-    },
-    () => OBJECTS,
-  ),
+  {
+    ...goRow(
+      {
+        name: 'beside-list',
+        work: 'slowest small put while another client lists in pages of 10,000',
+        unit: 'ms',
+        wanted: 1,
+      },
+      () => OBJECTS,
+    ),
+    figure: SLOWEST_PUT,
+  },
   goRow(
     {
       name: 'fan-out',
@@ -72,14 +86,36 @@ export const clientRows: readonly ClientRow[] = [
   ),
   goRow({ name: 'renew', work: 'single renewals of leases, 64 callers', unit: 'a second', wanted: 1 }, () => 15_000),
   goRow({ name: 'large', work: 'puts of 1 MB, 4 callers', unit: 'a second', wanted: 1 }, () => 40),
+  ...withBystander(
+    goRow(
+      { name: 'resume', work: 'a watcher resumes 30,000 revisions of 10 kB', unit: 'ms', wanted: 1.2 },
+      () => 30_000,
+    ),
+  ),
+  ...withBystander(
+    goRow(
+      {
+        name: 'rewatch',
+        work: '10,000 watchers of their own prefixes resume after their node is killed',
+        unit: 'ms',
+        wanted: 1.5,
+      },
+      () => 10_000,
+    ),
+  ),
   {
     name: 'catch-up',
-    work: 'level again after 142,000 missed entries',
+    work: 'caught up after 142,000 missed entries',
     unit: 'ms',
     wanted: 1,
     clusters: 'absence',
     figure: 'level after ms',
-    measure: (bench, { share }) => measureAbsence(bench, 60_000, Math.ceil(142_000 * share)),
+    measure: async (bench, { share, rounds }) => {
+      const samples: Sample[] = [];
+      for (let round = 0; round < rounds; round++)
+        samples.push(...(await measureAbsence(bench, 60_000, Math.ceil(142_000 * share))));
+      return samples;
+    },
   },
   {
     name: 'start',

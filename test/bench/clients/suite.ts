@@ -1,9 +1,10 @@
 /**
- * `npm run bench -- clients`: three Synod nodes and three of etcd 3.5 on this machine, at what Kubernetes, Patroni and
- * service discovery do. etcd's Go client drives them over TLS, turn about. It takes about five minutes and writes 5 GB.
+ * `npm run bench -- clients`: three Synod nodes and three of etcd on this machine, at what Kubernetes, Patroni and
+ * service discovery do. etcd's Go client drives them over TLS, turn about. All rows together write over 10 GB.
  *
- *   --only ROWS    of create, list, beside-list, fan-out, prefixes, renew, large, catch-up, start; all by default
- *   --rounds N     how often each row is measured (3); catch-up is measured once
+ *   --etcd PATH    the etcd to compare with; by default ~/.cache/synod-test/etcd-3.6/etcd if that exists, else etcd 3.5
+ *   --only ROWS    names from rows.ts, with commas between them; all by default
+ *   --rounds N     how often each row is measured (3); the table has the medians
  *   --short        a fifth of the work: shows that a row runs, but its figures are not those of the manual
  *   --alone        without etcd
  *   --json         for machines
@@ -11,11 +12,13 @@
 import { cpus, loadavg } from 'node:os';
 import { inspect, parseArgs } from 'node:util';
 import { installEtcd } from '../../etcd/install-etcd.js';
+import { ETCD } from '../../etcd/real-etcd.ts';
 import { goObstacle } from '../go-program.ts';
 import { type BenchCluster, startEtcdCluster, startSynodCluster } from '../node/clusters.ts';
-import { tableOf } from '../node/figures.ts';
+import { type Sample, tableOf } from '../node/figures.ts';
 import { LoadClient } from '../node/load-client.ts';
 import { parseCount } from '../node/suite.ts';
+import { peerEtcd, peerName } from '../peer-etcd.ts';
 import { buildLoad, measureLoad } from './go-load.ts';
 import { type Result, resultOf, resultTable } from './results.ts';
 import { type ClientRow, clientRows } from './rows.ts';
@@ -27,7 +30,9 @@ export async function benchClients(args: readonly string[]): Promise<void> {
   const options = parseOptions(args);
   const obstacle = goObstacle();
   if (obstacle !== null) throw new Error(`${obstacle}; as root, "npm test" installs them`);
-  await Promise.all([buildLoad(), options.alone || installEtcd()]);
+  await Promise.all([buildLoad(), options.alone || peerEtcd() !== ETCD || installEtcd()]);
+  const peer = options.alone ? undefined : peerName();
+  const measured = new Map<ClientRow['measure'], Sample[]>();
   const client = new LoadClient();
   const clusters: BenchCluster[] = [];
   const closeClusters = () => Promise.all(clusters.splice(0).map((cluster) => cluster.close()));
@@ -43,7 +48,7 @@ export async function benchClients(args: readonly string[]): Promise<void> {
   const bench = { clusters, client, progress };
   const startClusters = async (group: ClientRow['clusters']) => {
     // The project's own client makes the long logs of the other rows, in the clear.
-    const isForGo = group === 'go';
+    const isForGo = group.startsWith('go');
     for (const start of options.alone ? [startSynodCluster] : [startEtcdCluster, startSynodCluster])
       clusters.push(await start(3, { hasClientTls: isForGo }));
     if (isForGo) await measureLoad(bench, { work: 'warm-up', count: WARM_UP_CALLS * options.share, rounds: 1 });
@@ -52,7 +57,9 @@ export async function benchClients(args: readonly string[]): Promise<void> {
     for (const row of rows)
       try {
         if (clusters.length === 0) await startClusters(group);
-        results.push(resultOf(row, await row.measure(bench, options)));
+        const samples = measured.get(row.measure) ?? (await row.measure(bench, options));
+        measured.set(row.measure, samples);
+        results.push(resultOf(row, samples));
       } catch (error) {
         failures.push(`${row.name}: ${(error as Error).message}`);
         process.stderr.write(`${row.name} failed: ${inspect(error)}\n`);
@@ -62,16 +69,24 @@ export async function benchClients(args: readonly string[]): Promise<void> {
   }
   client.close();
   const machine = { cpus: cpus().length, model: cpus()[0]?.model ?? 'unknown', load1: loads };
-  const report = { machine, isShort: options.share < 1, rows: results, failures };
+  const report = { machine, peer, rounds: options.rounds, isShort: options.share < 1, rows: results, failures };
   process.stdout.write(`${options.json ? JSON.stringify(report) : linesOf(report).join('\n')}\n`);
   if (failures.length > 0) process.exitCode = 1;
 }
 
-function linesOf({ rows, isShort, failures }: { rows: Result[]; isShort: boolean; failures: string[] }): string[] {
+interface Report {
+  readonly peer: string | undefined;
+  readonly rounds: number;
+  readonly isShort: boolean;
+  readonly rows: readonly Result[];
+  readonly failures: readonly string[];
+}
+
+function linesOf({ peer, rounds, rows, isShort, failures }: Report): string[] {
   return [
     tableOf(rows.flatMap(({ figures }) => figures)),
-    resultTable(rows),
-    `Above 1, Synod is better.${isShort ? ' This was a short run, with a fifth of the work.' : ''}`,
+    resultTable(rows, peer),
+    `Medians of ${rounds}. Above 1, Synod is better.${isShort ? ' This was a short run, with a fifth of the work.' : ''}`,
     ...failures.map((failure) => `failed: ${failure}`),
   ];
 }

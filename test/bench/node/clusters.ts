@@ -24,10 +24,10 @@ import {
   operatorLeaf,
   peerLeaf,
 } from '../../../electron/engine/certificates/certificates.ts';
-import { ETCD } from '../../etcd/real-etcd.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
+import { peerEtcd } from '../peer-etcd.ts';
 import { type ClientFiles, connectGrpc } from './grpc-connection.ts';
 import { PUT, RANGE } from './workload.ts';
 
@@ -221,7 +221,7 @@ class EtcdNode implements BenchNode {
   }
 
   start(): void {
-    const child = spawn(ETCD, this.#args, { stdio: 'ignore' });
+    const child = spawn(peerEtcd(), this.#args, { stdio: 'ignore' });
     this.#process = child;
     this.#gone = new Promise((resolve) => child.once('close', () => resolve()));
   }
