@@ -81,7 +81,7 @@ function wayOf(
     showAccess: tab('Access for clients', 'access'),
     showPlan: tab('Review the plan', 'settings'),
     applyPlan: tab('Review the plan', 'settings'),
-    testAlerts: tab('Show the receivers', 'settings'),
+    testAlerts: tab('Show the receivers', 'alerts'),
     unwatchPorts: tab('Show the client ports', 'nodes'),
     checkHosts: { label: 'Check hosts on Fleet', run: () => goTo({ screen: 'fleet' }) },
   };

@@ -2,20 +2,24 @@
  * The address of each screen. It is kept in the URL's fragment, so screens can be linked to and the back button works.
  */
 
-export const clusterTabs = [
-  'overview',
-  'nodes',
-  'clients',
-  'data',
-  'log',
-  'journal',
-  'faults',
-  'drills',
-  'backups',
-  'access',
-  'settings',
-] as const;
-export type ClusterTab = (typeof clusterTabs)[number];
+/** The pages of a cluster: the name of each one's tab, and of its section if the tab has several. */
+export const tabNames = {
+  overview: ['Overview'],
+  nodes: ['Nodes', 'Status'],
+  charts: ['Nodes', 'Charts'],
+  log: ['Nodes', 'Paxos log'],
+  journal: ['Nodes', 'Logs'],
+  clients: ['Clients'],
+  data: ['Data'],
+  faults: ['Testing', 'Faults'],
+  drills: ['Testing', 'Drills'],
+  backups: ['Backups and alerts', 'Backups'],
+  alerts: ['Backups and alerts', 'Alerts'],
+  settings: ['Settings', 'General'],
+  access: ['Settings', 'Access'],
+} as const;
+export type ClusterTab = keyof typeof tabNames;
+export const clusterTabs = Object.keys(tabNames) as readonly ClusterTab[];
 
 /** Tabs of earlier releases, and the tab that each of their addresses opens. */
 const formerTabs: ReadonlyMap<string | undefined, ClusterTab> = new Map([['changes', 'settings']]);

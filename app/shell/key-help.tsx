@@ -1,4 +1,4 @@
-import { clusterTabs } from '../route/route.ts';
+import { clusterTabs, tabNames } from '../route/route.ts';
 import { useStore } from '../state/store.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { keyHelpOpen, tabKeys } from './keys.ts';
@@ -8,7 +8,7 @@ const keys: readonly (readonly [string, string])[] = [
   ['/', 'go to the filter of this screen'],
   ['g f', 'go to the fleet; g i: incidents; g a: the audit; g s: settings'],
   ['1 … 9', 'go to the cluster at that place in the list'],
-  [clusterTabs.map((tab) => tabKeys[tab]).join(' '), `${clusterTabs.join(', ')} of this cluster`],
+  ...clusterTabs.map((tab) => [tabKeys[tab], tabNames[tab].join(' › ')] as const),
   ['Esc', 'close the open dialog, or go back'],
   ['Alt ← →', 'go back or forward'],
   ['Tab', 'go to the next control'],
@@ -27,7 +27,7 @@ export function KeyHelp() {
       description="None of these keys changes a cluster."
       size="sm"
     >
-      <dl className="grid grid-cols-[110px_1fr] gap-y-2">
+      <dl className="grid grid-cols-[110px_1fr] gap-y-1.5">
         {keys.map(([key, what]) => (
           <div key={key} className="contents">
             <dt>

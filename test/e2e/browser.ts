@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core';
+import { tabNames } from '../../app/route/route.ts';
 
 const CHROMIUM = process.env['SYNOD_BROWSER'] ?? '/usr/bin/chromium';
 export const hasChromium = existsSync(CHROMIUM);
@@ -53,6 +54,18 @@ export async function openConsole(
   });
   await page.goto(url);
   return { page, context, complaints };
+}
+
+/** Clicks to a tab of the screen or to a section of a cluster's tab, or else on a link of the sidebar. */
+export async function openTab(page: Page, name: string): Promise<void> {
+  const path = Object.values(tabNames).find((names) => names[1] === name) ?? [name];
+  // The sidebar has "Settings" too.
+  const links = page.locator(path[0] === 'Settings' ? 'main nav' : 'nav');
+  for (const step of path)
+    await links
+      .getByRole('link', { name: step === path[1] ? step : new RegExp(`^${step}`), exact: true })
+      .last()
+      .click();
 }
 
 /** What axe has against the page as it is now, or against a part of it. */

@@ -24,7 +24,7 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
     browser = await launchBrowser();
     opened = await openConsole(browser, engine.url, { colorScheme: 'dark', width: 1280, height: 900 });
     page = opened.page;
-    await page.goto(`${engine.url}/#/cluster/c-orders01/overview`);
+    await page.goto(`${engine.url}/#/cluster/c-orders01/charts`);
   });
   afterAll(async () => {
     await browser?.close();

@@ -1,6 +1,7 @@
 /** A cluster of three nodes as a person works with it in the console, whatever shell the page is in. */
 import type { Locator, Page } from 'playwright-core';
 import { expect } from 'vitest';
+import { openTab } from './browser.ts';
 
 export const nodeNames = ['node-1', 'node-2', 'node-3'] as const;
 export type NodeName = (typeof nodeNames)[number];
@@ -18,11 +19,8 @@ export class ClusterOnScreen {
     return this.#page.getByTestId(id);
   }
 
-  async goTo(tab: string): Promise<void> {
-    await this.#page
-      .getByRole('link', { name: new RegExp(`^${tab}`) })
-      .first()
-      .click();
+  goTo(tab: string): Promise<void> {
+    return openTab(this.#page, tab);
   }
 
   /** From the empty state to the cluster's screen, which opens with a load. That is switched off. */

@@ -69,7 +69,7 @@ describe.skipIf(!runs)('the console', () => {
 
   it('shows what the acceptors hold, slot by slot, by keyboard alone', async () => {
     const { page } = console;
-    await tab('Paxos log').click();
+    await cluster.goTo('Paxos log');
     const lanes = at('slot-lanes');
     await expect
       .poll(() => lanes.getByRole('option', { name: /, chosen: node-1 applied, node-2 applied/ }).count(), PATIENCE)
@@ -119,7 +119,7 @@ describe.skipIf(!runs)('the console', () => {
     const cutOff = await cluster.cutOffLeader();
     await expectWrites();
     // It is cut off from the others, not from the console: its disk is still read.
-    await tab('Paxos log').click();
+    await cluster.goTo('Paxos log');
     await shown(at('slot-lanes'), /its log ends [\d,]+ slots earlier/);
     await tab('Overview').click();
     await shown(at('health-headline'), /Serving writes/);
@@ -193,7 +193,7 @@ describe.skipIf(!runs)('the console', () => {
       const [download] = await Promise.all([page.waitForEvent('download'), take(what)]);
       return { name: download.suggestedFilename(), content: readFileSync(await download.path()) };
     };
-    await tab('Overview').click();
+    await cluster.goTo('Charts');
     await at('charts-pause').click();
     await shown(at('charts-behind'), / ago/);
     expect(shownMs()).toBe(300_000);
@@ -225,7 +225,7 @@ describe.skipIf(!runs)('the console', () => {
   }, 60_000);
 
   it('finds a line in the journal of all nodes', async () => {
-    await tab('Node journal').click();
+    await cluster.goTo('Logs');
     await shown(at('journal-extent'), /^[\d,]+ lines since/);
     await at('journal-filter').fill('believes -node-1');
     await shown(at('journal-extent'), /^[\d,]+ of [\d,]+ lines/);
@@ -296,7 +296,7 @@ describe.skipIf(!runs)('the console', () => {
     await expectNone('Fleet');
     await at('cluster-card').click();
     for (const name of clusterTabs) {
-      const link = page.locator(`main nav a[href*="/${name}"]`);
+      const link = page.locator(`main nav a[href*="/${name}"]`).first();
       await link.click();
       await link.and(page.locator('[aria-current=page]')).waitFor(PATIENCE);
       await expectNone(name);

@@ -5,7 +5,7 @@ import { expect } from 'vitest';
 import { type ConsoleServer, serveConsole } from '../../electron/serve/serve.ts';
 import { root } from '../demo/synod.ts';
 import type { Console } from '../engine/two-consoles.ts';
-import { axeFinds, type ConsolePage, openConsole } from './browser.ts';
+import { axeFinds, type ConsolePage, openConsole, openTab } from './browser.ts';
 
 const PATIENCE = { timeout: 30_000 };
 
@@ -45,14 +45,8 @@ export class ConsoleInBrowser {
     return this.page.getByRole('dialog');
   }
 
-  /** A tab of the screen, or else a link of the sidebar. Both have "Settings". */
-  async tab(name: string): Promise<void> {
-    if (name === 'Settings') await this.page.getByRole('navigation', { name: /^Screens of/ }).waitFor();
-    await this.page
-      .locator('nav')
-      .getByRole('link', { name: new RegExp(`^${name}`) })
-      .last()
-      .click();
+  tab(name: string): Promise<void> {
+    return openTab(this.page, name);
   }
 
   /** Waits until what is shown matches. */

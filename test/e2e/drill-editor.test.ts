@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { isBuilt, root } from '../demo/synod.ts';
 import { serveFakeEngine } from '../fixtures/fake-engine/serve.ts';
-import { axeFinds, hasChromium, launchBrowser, openConsole } from './browser.ts';
+import { axeFinds, hasChromium, launchBrowser, openConsole, openTab } from './browser.ts';
 
 const PATIENCE = { timeout: 30_000 };
 
@@ -51,7 +51,7 @@ describe.skipIf(!isBuilt || !hasChromium)('the drill editor', { timeout: 120_000
     expect(await axeFinds(page)).toEqual([]);
     await page.getByRole('link', { name: /^Nodes/ }).click();
     await editor.waitFor({ state: 'detached' });
-    await page.getByRole('link', { name: /^Drills/ }).click();
+    await openTab(page, 'Drills');
     await expect.poll(lines, PATIENCE).toEqual(['name: mine', 'steps:', '  - wait: 2 s']);
     expect(complaints).toEqual([]);
   });

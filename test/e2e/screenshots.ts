@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { root, startSynod } from '../demo/synod.ts';
-import { launchBrowser, openConsole } from './browser.ts';
+import { launchBrowser, openConsole, openTab } from './browser.ts';
 import { startWrites } from './writes.ts';
 
 const folder = process.argv[2] ?? join(root, 'dist/screenshots');
@@ -54,16 +54,16 @@ try {
   await page.keyboard.press('End');
   await page.getByTestId('slot-judgement').waitFor();
   await picture(page, 'log');
-  for (const name of ['clients', 'data', 'journal', 'drills', 'backups', 'access', 'settings']) {
-    await page.locator(`main nav a[href*="/${name}"]`).click();
-    await picture(page, `cluster-${name}`);
+  for (const name of ['Charts', 'Logs', 'Clients', 'Data', 'Drills', 'Backups', 'Alerts', 'Settings', 'Access']) {
+    await openTab(page, name);
+    await picture(page, `cluster-${name.toLowerCase()}`);
   }
   await tab(/^Backups/).click();
   await page.getByTestId('backup-list').getByRole('button', { name: 'Restore…' }).click();
   await page.getByTestId('restore-preview').waitFor();
   await picture(page, 'restore');
   await page.keyboard.press('Escape');
-  await tab(/^Faults/).click();
+  await openTab(page, 'Faults');
   for (const other of ['node-2', 'node-3']) await page.getByTestId(`matrix-cell-node-1-${other}`).click();
   await picture(page, 'faults');
   await page.getByTestId('inject').click();

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { clusterTabs } from '../../app/route/route.ts';
+import { clusterTabs, tabNames } from '../../app/route/route.ts';
 import { root } from '../demo/synod.ts';
 import { serveFakeEngine } from '../fixtures/fake-engine/serve.ts';
 import { axeFinds, type ConsolePage, hasChromium, launchBrowser, openConsole } from './browser.ts';
@@ -139,10 +139,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
 
   it('has a key for each screen, and lists them', async () => {
     await press('?');
-    await shown(
-      page.getByRole('dialog'),
-      /overview, nodes, clients, data, log, journal, faults, drills, backups, access, settings of this/,
-    );
+    await shown(page.getByRole('dialog'), /j\s+Nodes › Logs/);
     await press('n');
     await closePopup();
     await isAt('#/host/h-host0002/overview');
@@ -156,6 +153,8 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     const tabs = {
       w: 'clients',
       n: 'nodes',
+      m: 'charts',
+      e: 'alerts',
       l: 'log',
       j: 'journal',
       d: 'data',
@@ -213,12 +212,12 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
 
   it('shows the tab that was clicked even if the browser has no time for rendering in the background', async () => {
     await page.goto(`${engine.url}/${cluster}/access`);
-    const current = page.locator('main nav [aria-current=page]');
+    const current = page.locator('main nav [aria-current=page]').last();
     await shown(current, /^Access$/);
     // React does such work in the messages of a channel.
     await page.evaluate('void (MessagePort.prototype.postMessage = () => {})');
     try {
-      await link('Backups').click();
+      await link('Backups and alerts').click();
       await shown(current, /^Backups$/);
     } finally {
       await page.reload();
@@ -245,9 +244,10 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
   it('calls an outage one on every screen of the cluster and on its card, and leads to its end', async () => {
     const band = page.getByTestId('outage');
     // "changes" is the address of a tab of earlier releases.
-    for (const tab of [...clusterTabs, 'changes']) {
+    for (const tab of [...clusterTabs, 'changes'] as const) {
       await page.goto(`${engine.url}/${cluster}/${tab}`);
-      await shown(page.locator('main [aria-current=page]'), new RegExp(tab === 'changes' ? 'settings' : tab, 'i'));
+      const current = () => page.locator('main [aria-current=page]').allInnerTexts();
+      await expect.poll(current, PATIENCE).toEqual(tabNames[tab === 'changes' ? 'settings' : tab]);
       await shown(band, /Writes have stopped[^]*node-1, node-2 and node-3 on .* are stopped/);
       const { bandTop, emptyBelow, sideways } = (await page.evaluate(SCROLLED_DOWN)) as Record<string, number>;
       expect({ bandTop, sideways }, tab).toEqual({ bandTop: 0, sideways: 0 });

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root, startSynod } from '../demo/synod.ts';
 import { startLab } from '../lab/lab.ts';
-import { launchBrowser, openConsole } from './browser.ts';
+import { launchBrowser, openConsole, openTab } from './browser.ts';
 
 const stateDir = mkdtempSync(join(tmpdir(), 'sy-tutorial-'));
 process.env['SYNOD_STATE'] = stateDir;
@@ -43,7 +43,7 @@ try {
   await picture('overview');
 
   await synod('drill', 'run', 'leader-alone');
-  await page.getByRole('link', { name: /^Drills/ }).click();
+  await openTab(page, 'Drills');
   await page.getByTestId('drill-reports').getByRole('button').first().click();
   await dialog.getByTestId('drill-verdict').waitFor();
   await picture('drill');

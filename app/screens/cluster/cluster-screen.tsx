@@ -4,7 +4,7 @@ import type { ClusterView } from '../../../electron/contract/model.ts';
 import { isHolding } from '../../live/fault-state.ts';
 import { useCluster } from '../../live/fleet.ts';
 import { useOperations } from '../../live/operations.ts';
-import { type ClusterRoute, type ClusterTab, clusterTabs, formatRoute } from '../../route/route.ts';
+import { type ClusterRoute, type ClusterTab, clusterTabs, formatRoute, tabNames } from '../../route/route.ts';
 import { useLinkAtTime } from '../../route/router.ts';
 import { NotFound } from '../../ui/not-found.tsx';
 import { TabLink } from '../../ui/tab-link.tsx';
@@ -16,25 +16,18 @@ import { DataTab } from './data/data-tab.tsx';
 import { DrillsTab } from './drills/drills-tab.tsx';
 import { FaultsTab } from './faults/faults-tab.tsx';
 import { JournalTab } from './journal-tab.tsx';
+import { LazyCharts } from './lazy-charts.tsx';
 import { LogTab } from './log/log-tab.tsx';
 import { NodesTab } from './nodes/nodes-tab.tsx';
+import { Events } from './overview/events.tsx';
 import { OverviewTab } from './overview/overview-tab.tsx';
+import { AlertsCard } from './settings/alerts-card.tsx';
 import { SettingsTab } from './settings/settings-tab.tsx';
 import { StatusBand } from './status/status-band.tsx';
 
-const tabNames: Record<ClusterTab, string> = {
-  overview: 'Overview',
-  nodes: 'Nodes',
-  clients: 'Clients',
-  data: 'Data',
-  log: 'Paxos log',
-  journal: 'Node journal',
-  faults: 'Faults',
-  drills: 'Drills',
-  backups: 'Backups',
-  access: 'Access',
-  settings: 'Settings',
-};
+const sectionsOf = (tab: ClusterTab) => clusterTabs.filter((each) => tabNames[each][0] === tabNames[tab][0]);
+/** A tab opens its first section. */
+const firstSections = clusterTabs.filter((tab) => sectionsOf(tab)[0] === tab);
 
 export function ClusterScreen({ route }: { route: ClusterRoute }) {
   const { clusterId } = route;
@@ -54,6 +47,7 @@ function Screen({ cluster, route }: { cluster: ClusterView; route: ClusterRoute 
   const { clusterId, tab, slot = null, nodeId = null } = route;
   const holding = cluster.faults.filter(isHolding);
   const linkTo = useLinkAtTime();
+  const sections = sectionsOf(tab);
   return (
     <>
       <StatusBand cluster={cluster}>
@@ -61,24 +55,45 @@ function Screen({ cluster, route }: { cluster: ClusterView; route: ClusterRoute 
           aria-label={`Screens of ${cluster.name}`}
           className="flex items-end gap-x-5 whitespace-nowrap max-[1099px]:gap-x-3"
         >
-          {clusterTabs.map((each) => (
-            <TabLink key={each} href={linkTo({ screen: 'cluster', clusterId, tab: each })} isCurrent={each === tab}>
-              {tabNames[each]}
+          {firstSections.map((each) => (
+            <TabLink
+              key={each}
+              href={linkTo({ screen: 'cluster', clusterId, tab: each })}
+              isCurrent={sections.includes(each)}
+            >
+              {tabNames[each][0]}
               {each === 'faults' && holding.length > 0 && <span className="text-fault"> · {holding.length}</span>}
             </TabLink>
           ))}
         </nav>
       </StatusBand>
       <div className="grid grid-cols-[minmax(0,1fr)] content-start gap-3.5 px-5 py-4">
+        {sections.length > 1 && (
+          <nav aria-label={`Sections of ${tabNames[tab][0]}`} className="-my-1 flex gap-1">
+            {sections.map((each) => (
+              <a
+                key={each}
+                href={linkTo({ screen: 'cluster', clusterId, tab: each })}
+                aria-current={each === tab ? 'page' : undefined}
+                className="rounded-md px-3 leading-7 text-dim ring-edge hover:text-text aria-[current]:bg-panel aria-[current]:font-medium aria-[current]:text-text aria-[current]:ring-1"
+              >
+                {tabNames[each][1]}
+              </a>
+            ))}
+          </nav>
+        )}
         {tab === 'overview' && <OverviewTab cluster={cluster} />}
         {tab === 'clients' && <ClientsTab key={clusterId} cluster={cluster} />}
         {tab === 'nodes' && <NodesTab cluster={cluster} />}
+        {tab === 'charts' && <LazyCharts cluster={cluster} />}
+        {tab === 'charts' && <Events clusterId={clusterId} />}
         {tab === 'log' && <LogTab key={clusterId} cluster={cluster} chosen={slot} />}
         {tab === 'data' && <DataTab key={clusterId} cluster={cluster} />}
         {tab === 'journal' && <JournalTab cluster={cluster} only={nodeId} />}
         {tab === 'faults' && <FaultsTab cluster={cluster} />}
         {tab === 'drills' && <DrillsTab cluster={cluster} />}
         {tab === 'backups' && <BackupsTab cluster={cluster} />}
+        {tab === 'alerts' && <AlertsCard cluster={cluster} />}
         {tab === 'access' && <AccessTab key={clusterId} cluster={cluster} />}
         {tab === 'settings' && <SettingsTab cluster={cluster} />}
       </div>

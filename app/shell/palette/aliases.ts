@@ -5,6 +5,8 @@ export const tabAliases: Record<ClusterTab, string> = {
   overview: 'status health dashboard charts metrics graphs monitoring',
   clients: 'who calls requests traffic load slow prefixes connections users',
   nodes: 'members peers status ballot scale',
+  charts: 'events history',
+  alerts: 'receivers',
   log: 'slots paxos replicated entries',
   journal: 'logs messages output errors syslog',
   data: 'keys values kv etcd database browse',

@@ -25,7 +25,7 @@ it.each([
   ['restart node-2', 'Restart node-2'],
   ['reboot', 'Reboot hosts'],
   ['termnial', 'Terminal on db-1'],
-  ['charts', 'orders'],
+  ['charts', 'orders charts'],
 ])('"%s" leads to "%s"', (query, title) => {
   expect(first(query)).toBe(title);
 });

@@ -9,7 +9,7 @@ import type { Locator, Page } from 'playwright-core';
 import { PutRequest, type RequestOp } from '../../../cluster-node/contract/etcd/rpc.ts';
 import { EtcdClient } from '../../../electron/engine/etcd/client.ts';
 import { startSynod } from '../../demo/synod.ts';
-import { launchBrowser } from '../../e2e/browser.ts';
+import { launchBrowser, openTab } from '../../e2e/browser.ts';
 import type { LongFrame } from './look.ts';
 
 const KEYS = 500_000;
@@ -48,7 +48,7 @@ export async function measureData(): Promise<{ visits: Visit[]; readMs: number[]
     await page.addInitScript({ path: join(import.meta.dirname, 'page-watch.js') });
     await page.goto(url);
     await page.getByLabel('Light load').uncheck();
-    await page.getByRole('link', { name: 'Access', exact: true }).click();
+    await openTab(page, 'Access');
     const done = new AbortController();
     const reads = readUntil(leader, done.signal);
     const visits = await visit(page).finally(() => done.abort());

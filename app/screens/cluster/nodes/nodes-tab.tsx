@@ -5,7 +5,6 @@
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { Card } from '../../../ui/card.tsx';
 import { TableHead } from '../../../ui/table-head.tsx';
-import { LazyCharts } from '../lazy-charts.tsx';
 import { ClientPorts } from './client-ports.tsx';
 import { MembersCard } from './members-card.tsx';
 import { columns, NodeRow } from './node-row.tsx';
@@ -29,7 +28,6 @@ export function NodesTab({ cluster }: { cluster: ClusterView }) {
         <ClientPorts cluster={cluster} />
         <MembersCard cluster={cluster} />
       </div>
-      <LazyCharts cluster={cluster} only="nodes" />
     </>
   );
 }

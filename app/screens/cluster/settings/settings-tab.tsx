@@ -4,7 +4,6 @@ import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { ask } from '../../../actions/requests.ts';
 import { Card } from '../../../ui/card.tsx';
 import { WorkRow } from '../../../ui/work-row.tsx';
-import { AlertsCard } from './alerts-card.tsx';
 import { AuditCard } from './audit-card.tsx';
 import { Maintenance } from './maintenance.tsx';
 import { PlanCard } from './plan-card.tsx';
@@ -26,7 +25,6 @@ export function SettingsTab({ cluster }: { cluster: ClusterView }) {
         </div>
       </div>
       {!isPlanFirst && <PlanCard cluster={cluster} />}
-      <AlertsCard cluster={cluster} />
       <AuditCard cluster={cluster} />
       <Card title="Destroy" aside="cannot be undone" className="mt-6 border-edge">
         <ul>
