@@ -57,7 +57,7 @@ export interface Condition {
   readonly says: Tenses;
   /** How the headline begins if this is the worst finding. Missing: writes work, and it is named as a cause. */
   readonly headline?: string;
-  /** It sums up the quorum or the clients. A status describes those in more detail, and leaves out its text. */
+  /** A status describes its subject elsewhere, as it does the quorum and the clients, and leaves out this text. */
   readonly isSummary?: true;
   /** The first remedy does what the first sentence says. Missing: the text says what to do, or its causes do. */
   readonly advice?: (places: Places) => string;

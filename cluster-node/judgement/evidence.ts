@@ -63,6 +63,8 @@ export interface NodeEvidence {
   readonly isDiskHanging: boolean;
   /** Its median sync, while that has been `SLOW_SYNC_MS` or more for some samples. */
   readonly slowSyncMs?: number | undefined;
+  /** Its host has no CPU time to spare. */
+  readonly isHostBusy?: boolean | undefined;
   /** It reports again after its process stood still. */
   readonly hasStoodStill?: boolean;
   /** An injected fault pauses it, ends it or blocks its disk. */

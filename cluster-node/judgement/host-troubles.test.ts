@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Hardware } from '../contract/hardware.ts';
 import {
+  cpuReasons,
   type HostReason,
   heatReasons,
   hostTroubles,
@@ -93,4 +94,13 @@ it('makes one trouble of each part that is bad', () => {
       past: { title: expect.stringMatching(/^db1 .*: memory$/), text: 'The report was: “One. Three.”' },
     },
   ]);
+});
+
+it.each([
+  ['one busy second', 1, 0.3, []],
+  ['a load that has ended', 0.5, 8, []],
+  ['a lasting load', 1, 4, ['100 % of it is in use.']],
+])('judges the CPU without pressure figures: %s', (_, cpuRatio, load1, texts) => {
+  const pressure = { cpu: null, memory: null, io: null };
+  expect(cpuReasons({ cpuRatio, load1, cpuCount: 8, pressure }).map(({ text }) => text)).toEqual(texts);
 });

@@ -1,6 +1,6 @@
-/** Judges what anybody on a host can read: space, arrays, memory errors and temperatures. */
+/** Judges what anybody on a host can read: space, CPU, arrays, memory errors and temperatures. */
 import type { Hardware } from '../contract/hardware.ts';
-import type { DiskSample } from '../contract/sample.ts';
+import type { DiskSample, HostSample } from '../contract/sample.ts';
 import { formatPercent } from '../contract/wording.ts';
 import { badParts } from './node-conditions.ts';
 import { type Subject, type Trouble, troubleOf } from './trouble.ts';
@@ -33,6 +33,16 @@ export function spaceReasons(disk: Space): HostReason[] {
   if (inodes !== null && inodes >= 0.9)
     say(inodes >= 0.97 ? 'bad' : 'warn', `${formatPercent(inodes)} of its inodes are used.`, 'Remove unneeded files.');
   return found;
+}
+
+/** One busy second is no reason: the pressure covers ten seconds, and the load average a minute. */
+export function cpuReasons(host: Pick<HostSample, 'cpuRatio' | 'cpuCount' | 'load1' | 'pressure'>): HostReason[] {
+  const reason = { level: 'warn', subject: 'CPU', nextStep: 'See what uses it: `top`.' } as const;
+  const waitingPercent = Math.round(host.pressure.cpu?.someAvg10 ?? 0);
+  if (waitingPercent >= 60) return [{ ...reason, text: `Tasks wait for a CPU ${waitingPercent} % of the time.` }];
+  const used = host.cpuRatio ?? 0;
+  const isFull = used >= 0.95 && (host.load1 ?? 0) >= host.cpuCount / 2;
+  return isFull ? [{ ...reason, text: `${formatPercent(used)} of it is in use.` }] : [];
 }
 
 export function raidReasons(hardware: Hardware | null): HostReason[] {

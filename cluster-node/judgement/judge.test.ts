@@ -114,6 +114,7 @@ const examples: Record<ConditionName, [Node[], string, Partial<Evidence>?]> = {
     'warn Fine, but node-2 and node-3 do not answer this console.',
   ],
   hostBad: [[{ host: [{ level: 'bad', subject: 'array md0', text: '', nextStep: '' }] }], 'ok Fine.'],
+  hostBusy: [third({ isHostBusy: true }), 'ok Fine.'],
   quotaNearlyFull: [[{ store: { bytes: 90, quotaBytes: 100 } }], 'ok Fine.'],
   clientsImpaired: [[lockedOut('expired')], 'warn Some clients cannot connect: shop at 10.0.0.9 is locked out.'],
   clientsFail: [

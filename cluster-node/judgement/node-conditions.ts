@@ -219,6 +219,13 @@ export const nodeConditions = {
     says: ['has a problem', 'had a problem'],
     incident: ['host', 'bad'],
   },
+  hostBusy: {
+    rule: ofNode(({ isHostBusy }) => isHostBusy && quoted('Its host is short of CPU.')),
+    health: 'note',
+    isSummary: true,
+    says: ['has a busy host', 'had a busy host'],
+    advice: ({ hosts }) => `See what uses the CPU of ${hosts}.`,
+  },
   quotaNearlyFull: {
     rule: ofNode(({ report }) => {
       const { store, alarms } = report ?? {};

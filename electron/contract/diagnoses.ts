@@ -5,7 +5,7 @@ import { remediesSchema } from './remedies.ts';
 
 export const healthSchema = z.object({
   level: z.enum(['ok', 'warn', 'bad', 'unknown']),
-  /** Such as "Serving writes." */
+  /** Such as "Ready for writes." */
   headline: z.string(),
   /** How many nodes may fail, which are missing, and what else was found. */
   detail: z.string(),
@@ -13,6 +13,8 @@ export const healthSchema = z.object({
   points: z.array(z.string()).optional(),
   /** For clients that are not served, and for certificates. */
   remedies: remediesSchema,
+  /** Hosts that are short of CPU. That leaves the level and the exit code alone until clients notice it. */
+  overload: z.object({ text: z.string(), nextStep: z.string(), hostIds: z.array(z.string()) }).optional(),
 });
 
 export const diagnosisSchema = z.object({

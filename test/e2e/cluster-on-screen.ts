@@ -29,9 +29,8 @@ export class ClusterOnScreen {
     // Uploads take their time on a busy machine.
     await this.at('trial-steps').waitFor({ timeout: 150_000 });
     const headline = () => this.at('health-headline').innerText();
-    await expect.poll(headline, PATIENCE).toMatch(/Serving writes/);
-    await this.#page.getByLabel('Light load').uncheck();
     await expect.poll(headline, PATIENCE).toMatch(/Ready for writes/);
+    await this.#page.getByLabel('Light load').uncheck();
   }
 
   /** The main job: from the empty state through what is broken and healed, and back to the empty state. */

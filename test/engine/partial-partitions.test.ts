@@ -78,6 +78,6 @@ describe('a cluster that serves in a partial partition', { timeout: 180_000 }, (
     }
     await succeeded(under.client, (await under.client.actions.run({ kind: 'healAll', clusterId })).operationId);
     if (said.length === 0) skip('this machine is too busy: the nodes held elections all the time');
-    expect(new Set(said)).toEqual(new Set(['led, warn: Serving writes']));
+    expect(new Set(said)).toEqual(new Set(['led, warn: Ready for writes']));
   });
 });

@@ -39,7 +39,7 @@ describe('health', () => {
     const view = clusterView(observedExample({ voters: 3, change }));
     expect(view.health).toMatchObject({
       level: 'warn',
-      headline: expect.stringMatching(/^Serving writes, but .* do not answer this console/),
+      headline: expect.stringMatching(/^Ready for writes, but .* do not answer this console/),
     });
     expect(view.health.detail).toContain('; their peers know that they work');
     expect(view.quorum).toMatchObject({ working: 3, tolerates: 1 });

@@ -28,7 +28,7 @@ const stopped: Change = { service: { state: 'stopped', pid: null }, sample: fals
 const lost: Change = { ageMs: 60_000 };
 
 const table: [string, Example, string, string, string][] = [
-  ['all well', { voters: 3 }, 'ok', 'Serving writes.', '3 of 3 nodes work, writes need 2; tolerates 1.'],
+  ['all well', { voters: 3 }, 'ok', 'Ready for writes.', '3 of 3 nodes work, writes need 2; tolerates 1.'],
   [
     'nobody writes',
     { voters: 3, change: { 1: { writesPerSecond: 0 }, 2: { writesPerSecond: 0 }, 3: { writesPerSecond: 0 } } },
@@ -47,7 +47,7 @@ const table: [string, Example, string, string, string][] = [
       change: { 4: minority, 5: minority },
     },
     'warn',
-    'Serving writes, but node-4 and node-5 are cut off from the leader.',
+    'Ready for writes, but node-4 and node-5 are cut off from the leader.',
     '3 of 5 nodes work, writes need 3; tolerates 0 more. node-4 and node-5 are cut off by an injected fault.',
   ],
   [
@@ -59,7 +59,7 @@ const table: [string, Example, string, string, string][] = [
       },
     },
     'warn',
-    'Serving writes, but node-2 raises an alarm.',
+    'Ready for writes, but node-2 raises an alarm.',
     '3 of 3 nodes work, writes need 2; tolerates 1. node-2: the disk is full; free some space.',
   ],
   [
@@ -80,14 +80,14 @@ const table: [string, Example, string, string, string][] = [
     'one stopped',
     { voters: 3, change: { 3: stopped } },
     'warn',
-    'Serving writes, but node-3 is stopped.',
+    'Ready for writes, but node-3 is stopped.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-3 is stopped.',
   ],
   [
     'one host lost: unknown, never green',
     { voters: 3, change: { 3: lost } },
     'warn',
-    'Serving writes, but node-3 does not answer.',
+    'Ready for writes, but node-3 does not answer.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-3 is not reporting: state unknown.',
   ],
   [
@@ -108,7 +108,7 @@ const table: [string, Example, string, string, string][] = [
     'one frozen',
     { voters: 3, change: { 2: { sample: false, answeredPid: 102 } } },
     'warn',
-    'Serving writes, but node-2 is frozen.',
+    'Ready for writes, but node-2 is frozen.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 is frozen: its process runs but does not answer.',
   ],
   [
@@ -172,14 +172,14 @@ const table: [string, Example, string, string, string][] = [
       },
     },
     'warn',
-    'Serving writes, but node-3 has a full disk.',
+    'Ready for writes, but node-3 has a full disk.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-3 is not voting. node-3: this node votes for nothing until there is room.',
   ],
   [
     'only the leader reaches a quorum',
     { voters: 5, change: { 2: spoke, 3: spoke, 4: spoke, 5: spoke } },
     'ok',
-    'Serving writes.',
+    'Ready for writes.',
     '5 of 5 nodes work, writes need 3; tolerates 2. Writes stop if node-1 fails: the others cannot reach a quorum without it.',
   ],
   [
@@ -193,7 +193,7 @@ const table: [string, Example, string, string, string][] = [
     'the others are no members yet',
     { voters: 6, change: { 1: ofThree, 4: stray, 5: stray, 6: stray } },
     'ok',
-    'Serving writes; a change of members did not finish.',
+    'Ready for writes; a change of members did not finish.',
     '3 of 3 nodes work, writes need 2; tolerates 1.',
   ],
   [
@@ -217,7 +217,7 @@ const table: [string, Example, string, string, string][] = [
       change: { 2: { service: { state: 'failed', pid: null, reason: 'the disk is full.' }, sample: false } },
     },
     'warn',
-    'Serving writes, but node-2 is down.',
+    'Ready for writes, but node-2 is down.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 has failed: the disk is full.',
   ],
   [
@@ -232,7 +232,7 @@ const table: [string, Example, string, string, string][] = [
       },
     },
     'warn',
-    'Serving writes, but node-2 is down.',
+    'Ready for writes, but node-2 is down.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 refuses to start with its data; its log says why. If that cannot be repaired, replace the node.',
   ],
   [
@@ -247,7 +247,7 @@ const table: [string, Example, string, string, string][] = [
       },
     },
     'warn',
-    'Serving writes, but node-2 is down.',
+    'Ready for writes, but node-2 is down.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 has failed: it exited with code 5.',
   ],
   [
@@ -261,7 +261,7 @@ const table: [string, Example, string, string, string][] = [
       },
     },
     'warn',
-    'Serving writes, but node-2 raises an alarm.',
+    'Ready for writes, but node-2 raises an alarm.',
     '3 of 3 nodes work, writes need 2; tolerates 1. node-2: the disk damaged the log, 3 times.',
   ],
   [
@@ -276,7 +276,7 @@ const table: [string, Example, string, string, string][] = [
       },
     },
     'warn',
-    'Serving writes, but node-2 is down.',
+    'Ready for writes, but node-2 is down.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 is being restarted: it has failed 6 times.',
   ],
   [
@@ -286,7 +286,7 @@ const table: [string, Example, string, string, string][] = [
       change: { 2: { service: { state: 'restarting', pid: null, reason: 'is the disk mounted?' }, sample: false } },
     },
     'warn',
-    'Serving writes, but node-2 is starting.',
+    'Ready for writes, but node-2 is starting.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 is being restarted: is the disk mounted?',
   ],
 ];
@@ -305,13 +305,13 @@ describe('is it fine?', () => {
     const atItsEnd = say(2, { 1: spoke, 4: stray, 5: minority });
     expect(atItsEnd).toMatchObject({
       level: 'warn',
-      headline: 'Serving writes, but node-5 is cut off from the leader.',
+      headline: 'Ready for writes, but node-5 is cut off from the leader.',
       detail:
         '3 of 5 nodes work, writes need 3; tolerates 0 more. node-4 is cut off from the leader by an injected fault. node-5 is cut off by an injected fault.',
     });
     expect(say(3, { 1: minority, 5: minority })).toMatchObject({
       level: 'warn',
-      headline: 'Serving writes, but node-1 and node-5 are cut off from the leader.',
+      headline: 'Ready for writes, but node-1 and node-5 are cut off from the leader.',
     });
   });
 
@@ -356,3 +356,16 @@ it.each(['puts are refused, and this node votes for nothing', 'in other words'])
     expect((['memoryShort', 'activated', 'snapshotFailed'] as const).map(levelUnder)).toEqual(['bad', 'bad', 'warn']);
   },
 );
+
+it('names a host that is short of CPU, and changes nothing else', () => {
+  const well = healthOf(clusterStatusOf(observedExample({ voters: 3 })));
+  expect(well.overload).toBeUndefined();
+  expect(healthOf(clusterStatusOf(observedExample({ voters: 3, change: { 2: { isHostBusy: true } } })))).toEqual({
+    ...well,
+    overload: {
+      text: 'host-2 is short of CPU.',
+      nextStep: 'See what uses the CPU of host-2.',
+      hostIds: ['h-00000002'],
+    },
+  });
+});

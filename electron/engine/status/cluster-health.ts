@@ -5,9 +5,10 @@ import { conditions, type Finding } from '../../../cluster-node/judgement/judge.
 import { wayToRenew } from '../../contract/certificates.ts';
 import type { ClusterView } from '../../contract/model.ts';
 import type { Remedy } from '../../contract/remedies.ts';
-import { remediesOf } from './advice.ts';
+import { remediesOf, textOf } from './advice.ts';
 import { clientsOf, remediesForClients } from './clients-view.ts';
-import { type ClusterStatus, writesPerSecondOf } from './cluster-status.ts';
+import type { ClusterStatus } from './cluster-status.ts';
+import { adviceFor } from './diagnoses.ts';
 import { alarmsOf, describeQuorum } from './node-words.ts';
 import { verdictOf } from './verdict.ts';
 
@@ -29,19 +30,29 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
     remedies.unshift(wayToRenew(status.cluster.name, status.keys));
   return {
     level,
-    // In the first seconds, the write rate is unknown, but it is known that writes are possible.
-    headline: headlineOf(verdict, writesPerSecondOf(status) ? 'Serving writes' : 'Ready for writes'),
+    headline: headlineOf(verdict, 'Ready for writes'),
     detail: points.join(' '),
     points,
     ...remediesOf([{ remedies }]),
+    ...overloadIn(findings, status),
   };
+}
+
+function overloadIn(findings: readonly Finding[], status: ClusterStatus): Pick<ClusterView['health'], 'overload'> {
+  const nodeIds = findings.flatMap(({ condition, node }) => (condition === 'hostBusy' && node?.nodeId) || []);
+  const members = status.members.filter(({ nodeId }) => nodeIds.includes(nodeId));
+  const hostIds = [...new Set(members.map(({ hostId }) => hostId))];
+  if (hostIds.length === 0) return {};
+  const names = listed(hostIds.map((hostId) => status.hosts.get(hostId)?.name ?? hostId));
+  const text = `${hostIds.length > 2 ? `${hostIds.length} hosts` : names} ${hostIds.length === 1 ? 'is' : 'are'} short of CPU.`;
+  return { overload: { text, nextStep: textOf(adviceFor('hostBusy', members, status)), hostIds } };
 }
 
 /** The findings of which the sentences on clients, quorum and alarms say nothing. */
 function describeOthers(findings: readonly Finding[], working: readonly number[]): string[] {
   const others = findings.filter(
     ({ node, alarm, ofClients, condition }) =>
-      !alarm && !ofClients && (node ? working.includes(node.memberSlot) : !conditions[condition].isSummary),
+      !alarm && !ofClients && !conditions[condition].isSummary && (!node || working.includes(node.memberSlot)),
   );
   return [...Map.groupBy(others, ({ condition, part, text }) => `${condition} ${part} ${text[0]}`).values()].map(
     (same) => {

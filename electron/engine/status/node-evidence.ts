@@ -24,6 +24,7 @@ export function nodeEvidenceOf(member: MemberStatus, observed: ObservedCluster):
     absenceText: failure ? asSentence(failure.message) : undefined,
     isDiskHanging,
     slowSyncMs: sample ? member.observation?.slowSyncMs : undefined,
+    isHostBusy: member.fresh ? member.observation?.isHostBusy : undefined,
     isDisabled: member.pausedBy !== null || member.disabledBy.length > 0,
   };
 }

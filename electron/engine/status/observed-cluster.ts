@@ -102,6 +102,7 @@ export interface NodeObservation {
   readonly isDiskHanging?: boolean;
   /** How long a sync takes, while the disk has been slow for some samples. */
   readonly slowSyncMs?: number;
+  readonly isHostBusy?: true;
 }
 
 export interface HostConnection extends Labelled {

@@ -17,6 +17,7 @@ export interface Change {
   readonly sample?: Partial<NodeSample> | false;
   readonly writesPerSecond?: number | null;
   readonly answeredPid?: number;
+  readonly isHostBusy?: true;
   readonly isDiskHanging?: boolean;
   /** Its peers hear it although it does not report. */
   readonly isHeard?: boolean;
@@ -119,6 +120,7 @@ function observationExample(slot: number, slots: readonly number[], change: Chan
     service,
     sample: change.sample === false ? null : { ...sampleExample(slot, slots, change), ...change.sample },
     answeredPid: change.answeredPid ?? null,
+    ...(change.isHostBusy && { isHostBusy: true }),
     isDiskHanging: change.isDiskHanging ?? false,
     observedAtUnixMs: NOW - (change.ageMs ?? 200),
     writesPerSecond: change.writesPerSecond === undefined ? 100 : change.writesPerSecond,

@@ -56,12 +56,12 @@ describe("Synod's own work", () => {
       alone,
     ];
     expect(viewOf(growing, { runningChange: 'Replace node-3' })).toMatchObject({
-      health: { headline: 'Serving writes; “Replace node-3” is running.' },
+      health: { headline: 'Ready for writes; “Replace node-3” is running.' },
       diagnoses: [],
       unfinished: [],
     });
     const left = viewOf(growing.with(2, {}));
-    expect(left.health.headline).toBe('Serving writes; a change of members did not finish.');
+    expect(left.health.headline).toBe('Ready for writes; a change of members did not finish.');
     expect(kindsOf(left)).toEqual(['addNode', 'removeNode', 'abandonChange']);
   });
 
@@ -75,7 +75,7 @@ describe("Synod's own work", () => {
 
   it('is named while settings wait, without changing the exit code', () => {
     const view = viewOf([{}], { cluster: { ...cluster, lastApplied: { ...cluster, settings: {} } } });
-    expect(view.health).toMatchObject({ level: 'ok', headline: 'Serving writes; new settings are not applied.' });
+    expect(view.health).toMatchObject({ level: 'ok', headline: 'Ready for writes; new settings are not applied.' });
     expect(kindsOf(view)).toEqual(['applyPlan', 'abandonChange']);
   });
 });

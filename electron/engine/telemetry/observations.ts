@@ -1,4 +1,5 @@
 /** The last observation of each host and node, and a way to wait for a certain one. */
+import { cpuReasons } from '../../../cluster-node/judgement/host-troubles.ts';
 import type { NodeGlance, NodeSample, ServiceState } from '../../../cluster-node/contract/sample.ts';
 import type { ReceivedSample } from '../agents/agent-session.ts';
 import { FRESH_MS, type NodeObservation } from '../status/observed-cluster.ts';
@@ -42,6 +43,7 @@ export class Observations {
     if (this.#listed.get(hostId)?.nodeIds.join() !== nodeIds.join())
       this.#listed.set(hostId, { nodeIds, sinceUnixMs: atUnixMs });
     this.#hosts.set(hostId, { sample: sample.host, observedAtUnixMs: atUnixMs });
+    const isHostBusy = cpuReasons(sample.host).length > 0;
     for (const { service, node, isMute } of sample.nodes) {
       // The sample is older than the answer to a call.
       if (atUnixMs <= (this.#answeredAtUnixMs.get(service.nodeId) ?? 0)) continue;
@@ -53,6 +55,7 @@ export class Observations {
         answeredPid: node?.pid ?? answeredPid,
         observedAtUnixMs: atUnixMs,
         ...this.#rates(service.nodeId, node, sample.capturedAtUnixMs),
+        ...(isHostBusy && { isHostBusy }),
         ...(node && { isDiskHanging: this.#isDiskHanging(node, atUnixMs), ...this.#slowSync(node) }),
       });
     }

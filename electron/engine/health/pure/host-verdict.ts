@@ -5,6 +5,7 @@ import type { Drives, Hardware } from '../../../../cluster-node/contract/hardwar
 import type { DiskSample, HostSample } from '../../../../cluster-node/contract/sample.ts';
 import { formatDuration, roughly, formatPercent } from '../../../../cluster-node/contract/wording.ts';
 import {
+  cpuReasons,
   FREE_SPACE,
   heatReasons,
   memoryErrorReasons,
@@ -52,6 +53,7 @@ export function judgeHost(findings: HostFindings): HostHealthSummary {
     ...raidReasons(hardware),
     ...memoryReasons(sample, hardware),
     ...heatReasons(hardware),
+    ...cpuReasons(sample),
     ...pressureReasons(sample),
     ...clockReasons(findings),
     ...findings.syncs.flatMap(({ node, verdict }) => syncReason(node, verdict)),
@@ -122,12 +124,6 @@ function pressureReasons({ pressure }: HostSample): HealthReason[] {
   const found: HealthReason[] = [];
   const say = (subject: string, text: string, nextStep: string) =>
     found.push({ level: 'warn', subject, text, nextStep });
-  if ((pressure.cpu?.someAvg10 ?? 0) >= 60)
-    say(
-      'CPU',
-      `Tasks wait for a CPU ${Math.round(pressure.cpu?.someAvg10 ?? 0)} % of the time.`,
-      'See what uses it: `top`.',
-    );
   if ((pressure.memory?.fullAvg10 ?? 0) >= 5)
     say(
       'memory',
