@@ -28,7 +28,7 @@ export function startTurns({ loaded, membership, logger, eventLog }: NodeParts, 
     kept: textAt(path),
     write: (text) =>
       writeFileDurably(path, Buffer.from(text)).catch((err: unknown) => {
-        logger.warn({ err }, 'cannot keep the turn for maintenance');
+        logger.warn({ err }, 'cannot store the maintenance lock');
         throw err;
       }),
     isMember: (nodeId) => membership.members.some((member) => member.nodeId === nodeId),

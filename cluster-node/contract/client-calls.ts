@@ -36,7 +36,7 @@ export type CallOutcome = keyof typeof callOutcomes;
 export const handshakeRefusals = {
   /** Or it is not valid yet. */
   expired: { text: 'expired certificate' },
-  untrusted: { text: 'certificate of another authority' },
+  untrusted: { text: 'certificate of another CA' },
   /** Its open connections count too, when they are closed. */
   revoked: { text: 'revoked certificate' },
   noCertificate: { text: 'no certificate' },

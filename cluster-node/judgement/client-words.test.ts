@@ -13,7 +13,7 @@ it('takes the headline from the first finding, and tells all clients from some',
 });
 
 it('names the nodes, and who has seen it', () => {
-  expect(clientReason(finding('timedOut'), nameOf)).toBe('Calls to node-1 and node-2 time out.');
+  expect(clientReason(finding('timedOut'), nameOf)).toBe('Requests to node-1 and node-2 time out.');
   expect(clientReason(finding('dropped', [CONSOLE_SLOT, 3]), nameOf)).toMatch(
     /\(seen from this console and node-3\)\.$/,
   );

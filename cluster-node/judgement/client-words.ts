@@ -38,7 +38,7 @@ const words: Readonly<Record<ClientFinding['kind'], Words>> = {
   },
   untrusted: {
     headlines: cannotConnect,
-    reason: (at) => `The certificate at the client port of ${at} is of another authority or for another address`,
+    reason: (at) => `The certificate at the client port of ${at} is of another CA or for another address`,
   },
   unresolved: {
     headlines: cannotConnect,
@@ -53,13 +53,13 @@ const words: Readonly<Record<ClientFinding['kind'], Words>> = {
   connectionLimit: { headlines: cannotConnect, reason: (at) => `The limit of connections is reached at ${at}` },
   unauthenticated: {
     headlines: refused,
-    reason: (at) => `Authentication is on, and clients call ${at} without a valid user`,
+    reason: (at) => `Authentication is on, and clients connect ${at} without a valid user`,
   },
-  denied: { headlines: refused, reason: (at) => `Clients call ${at} as users that lack the permission` },
+  denied: { headlines: refused, reason: (at) => `Clients connect ${at} as users that lack the permission` },
   tooLarge: { headlines: refused, reason: (at) => `Requests to ${at} are too large` },
-  overloaded: { headlines: refused, reason: (at) => `Calls to ${at} are refused as too many or too costly` },
-  timedOut: { headlines: unanswered, reason: (at) => `Calls to ${at} time out` },
-  internal: { headlines: refused, reason: (at) => `Calls to ${at} end with internal errors` },
+  overloaded: { headlines: refused, reason: (at) => `Requests to ${at} are refused as too many or too costly` },
+  timedOut: { headlines: unanswered, reason: (at) => `Requests to ${at} time out` },
+  internal: { headlines: refused, reason: (at) => `Requests to ${at} end with internal errors` },
   putsRefused: {
     headlines: ['Puts are refused.', 'Some puts are refused.'],
     reason: (at) => `An alarm or the quota refuses puts at ${at}`,

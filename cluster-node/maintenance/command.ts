@@ -13,7 +13,7 @@ import { CallFailedError } from '../supervisor/socket-call.ts';
 
 const USAGE = `usage: synod-node maintenance enter [--for 1h] [--wait 0s] [--allow-degraded] [--place home|system]
        synod-node maintenance exit [--wait 10m] [--force] [--place home|system]
-exit codes: 0 done, 1 a node cannot be asked, 2 wrong use, 3 another host has the turn, 4 not safe, 5 not caught up`;
+exit codes: 0 done, 1 a node cannot be asked, 2 wrong use, 3 another host holds the maintenance lock, 4 not safe, 5 not caught up`;
 
 const exitCodes: Readonly<Record<TurnResult['kind'] | 'wrongUse', number>> = {
   done: 0,

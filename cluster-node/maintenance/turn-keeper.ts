@@ -158,7 +158,7 @@ export class TurnKeeper {
         reason: `${nodeId} is not known as a member of ${this.#parts.cluster}: a change of members is unfinished.`,
       };
     if (this.#isBusy)
-      return { kind: 'held', reason: `Another command is asking for the turn of ${this.#parts.cluster}.` };
+      return { kind: 'held', reason: `Another command is asking for the maintenance lock for ${this.#parts.cluster}.` };
     this.#isBusy = true;
     try {
       return await work(member);

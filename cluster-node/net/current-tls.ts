@@ -120,7 +120,7 @@ export function connectTls(texts: TlsTexts, options: tls.ConnectionOptions): tls
     const shown = socket.getPeerX509Certificate();
     const judge = () => {
       if (texts.ca !== ca && isOfAny(shown, withdrawnOf(ca, texts.ca)))
-        socket.destroy(new Error('its authority is no longer trusted'));
+        socket.destroy(new Error('its CA is no longer trusted'));
     };
     const stopListening = texts.onChange?.(judge);
     socket.once('close', () => stopListening?.());

@@ -16,7 +16,7 @@ const causes: readonly (readonly [codes: RegExp, kind: OutboundCause, words: str
   [/^E(HOSTUNREACH|NETUNREACH|TIMEDOUT)$/, 'unreachable', 'the network does not reach it'],
   [/^ECONNREFUSED$/, 'refused', 'it refused the connection'],
   [/^(ECONNRESET|EPIPE|ERR_STREAM_PREMATURE_CLOSE)$/, 'closed', 'it closed the connection'],
-  [/SELF_SIGNED|^UNABLE_TO_|^CERT_(UNTRUSTED|SIGNATURE)/, 'untrusted', 'its certificate is from an unknown authority'],
+  [/SELF_SIGNED|^UNABLE_TO_|^CERT_(UNTRUSTED|SIGNATURE)/, 'untrusted', 'its certificate is from an unknown CA'],
   [/^ERR_TLS_CERT_ALTNAME/, 'wrongName', 'its certificate is for another name'],
   [/^CERT_HAS_EXPIRED$/, 'expired', 'its certificate has expired'],
   [/^CERT_NOT_YET_VALID$/, 'expired', 'its certificate is not valid yet'],

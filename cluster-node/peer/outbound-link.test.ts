@@ -66,7 +66,7 @@ it("stays through a renewal and a new authority, and ends when the peer's is wit
     }),
   );
   current.replace(withdrawal);
-  expect(await down.promise).toBe('its authority is no longer trusted');
+  expect(await down.promise).toBe('its CA is no longer trusted');
 });
 
 it('tells of a name that does not resolve, until the link is closed', async () => {

@@ -31,7 +31,7 @@ export const verdictNames: Record<JudgedCaller['verdict'], string> = {
 
 export function certificateName({ kind, name }: ListedCertificate): string {
   const names = {
-    authority: `authority ${name}`,
+    authority: `CA ${name}`,
     peer: `${name}, for nodes`,
     server: `${name}, for clients`,
     operator: 'clients without a user',
@@ -45,6 +45,6 @@ export const certificateStates: Record<ListedCertificate['state'], string> = {
   endsSoon: 'ends soon',
   expired: 'expired',
   notYetValid: 'not valid yet',
-  untrusted: 'of a former authority',
+  untrusted: 'of a former CA',
   damaged: 'damaged',
 };

@@ -42,7 +42,7 @@ const receiverEntry = z
     bearer: z.boolean().optional().describe('Send a bearer token.'),
     header: headerNameSchema.optional().describe('Send a token as the value of this header.'),
     'token-file': z.string().optional().describe('File with the token. Default: the one that the cluster has.'),
-    ca: z.string().optional().describe("Authorities for the receiver's TLS: PEM, or the path of such a file."),
+    ca: z.string().optional().describe("CAs for the receiver's TLS: PEM, or the path of such a file."),
   })
   .refine((entry) => receiverKinds.filter((kind) => entry[kind] !== undefined).length === 1, {
     message: 'give each receiver one of alertmanager, webhook, mail and heartbeat',

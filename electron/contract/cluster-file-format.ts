@@ -228,7 +228,7 @@ export const clusterFileSchema = z
       .array(z.string().min(1))
       .max(CLIENT_CAS_AT_MOST)
       .optional()
-      .describe('Further authorities whose clients are admitted, each a path or a certificate.'),
+      .describe('Further CAs whose clients are admitted, each a path or a certificate.'),
     hosts: hostEntries.describe('One node runs on each. A name alone stands for a host of the fleet or ~/.ssh/config.'),
     settings: settingEntries.prefault({}).describe('A setting that is left out has its default.'),
     proxy: proxyEntry.optional().describe('The HTTP proxy for alerts and S3, or "off". Left out: as it is.'),

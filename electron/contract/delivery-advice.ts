@@ -14,7 +14,7 @@ const advice: Readonly<Record<DeliveryCause, string>> = {
   closed: CHECK,
   unknown: CHECK,
   waiting: 'The node goes on waiting, and the status shows a failure. A mail server on port 465 needs smtps://.',
-  untrusted: again('the authority that has signed its certificate'),
+  untrusted: again('the CA that has signed its certificate'),
   wrongName: again('a name that is in its certificate'),
   expired: "Renew the receiver's certificate, or correct the host's clock.",
   notTls: again('the scheme and the port that its server uses'),

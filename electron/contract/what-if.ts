@@ -133,9 +133,9 @@ export function doubtsOf({ stoppedMs }: Pick<Imitation, 'stoppedMs'>, [asItIs]: 
 export const answerHead = [
   'what if',
   'writes stop',
-  'write gap',
+  'write downtime',
   'over all runs',
-  'failed calls',
+  'failed requests',
   'p99',
   'leader changes',
 ];

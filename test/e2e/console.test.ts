@@ -64,7 +64,7 @@ describe.skipIf(!runs)('the console', () => {
     const before = await decided('node-1');
     for (const name of nodeNames) await expect.poll(() => decided(name), PATIENCE).toBeGreaterThan(before + 100);
     await tab('Overview').click();
-    await shown(at('health-headline'), /Serving writes/);
+    await shown(at('health-headline'), /Ready for writes/);
   }, 60_000);
 
   it('shows what the acceptors hold, slot by slot, by keyboard alone', async () => {
@@ -122,7 +122,7 @@ describe.skipIf(!runs)('the console', () => {
     await cluster.goTo('Paxos log');
     await shown(at('slot-lanes'), /its log ends [\d,]+ slots earlier/);
     await tab('Overview').click();
-    await shown(at('health-headline'), /Serving writes/);
+    await shown(at('health-headline'), /Ready for writes/);
     await cluster.heal(cutOff);
     await writes.stop();
     await expect.poll(async () => new Set(await Promise.all(nodeNames.map(decided))).size, PATIENCE).toBe(1);
@@ -227,11 +227,11 @@ describe.skipIf(!runs)('the console', () => {
   it('finds a line in the journal of all nodes', async () => {
     await cluster.goTo('Logs');
     await shown(at('journal-extent'), /^[\d,]+ lines since/);
-    await at('journal-filter').fill('believes -node-1');
+    await at('journal-filter').fill('sees ballot -node-1');
     await shown(at('journal-extent'), /^[\d,]+ of [\d,]+ lines/);
     const lines = await at('journal-lines').getByRole('listitem').allInnerTexts();
     expect(lines.length).toBeGreaterThan(0);
-    for (const line of lines) expect(line).toMatch(/^(?!.*node-1).*believes node-\d leads/s);
+    for (const line of lines) expect(line).toMatch(/^(?!.*node-1).*sees node-\d as leader/s);
     await at('journal-filter').fill('nobody wrote this');
     await shown(console.page.getByRole('region', { name: 'Journal' }), /No line matches the filter/);
   }, 60_000);

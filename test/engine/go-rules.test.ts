@@ -116,7 +116,7 @@ it.each<[string, Make]>([
   ['RSA-PSS', pss('max')],
   ['another encoding', inOldStrings('root', '/O=Example/CN=root', {})],
   ['no basicConstraints', under({ extensions: ['keyUsage=keyCertSign'] })],
-  ['too few authorities', afterNewKey],
+  ['too few CAs', afterNewKey],
   ['not meant for TLS servers', sub(having('extendedKeyUsage=msSGC'))],
   ['relative name', sub(having('crlDistributionPoints=point\n[point]\nrelativename=part\n[part]\nCN=list'))],
 ])('refuses with "%s" (%#)', async (says, make) => {

@@ -193,7 +193,7 @@ describe('a change of trust', () => {
   it('trusts only the lowest authority of a chain', async () => {
     const chain = company.text('root.pem') + company.text('ec.pem') + company.text('ann.pem');
     expect(await clientCasIn([chain], Date.now())).toEqual([company.text('ec.pem')]);
-    expect(await refusal(clientCasIn([file('ann.pem')], Date.now()))).toContain('is no authority');
+    expect(await refusal(clientCasIn([file('ann.pem')], Date.now()))).toContain('is no CA');
   });
 
   it("says whose clients an authority's number shuts out, and refuses the cluster's own", async () => {

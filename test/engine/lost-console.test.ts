@@ -96,7 +96,7 @@ describe.runIf(canRun)('a cluster of the first release', { timeout: 240_000 }, (
     expect(taken).toMatchObject({ state: 'succeeded' });
     expect(printed(taken)).toContain('--finish');
     expect(await current.client.audit.list({ limit: 1 })).toMatchObject([
-      { title: 'Replace the authority of orders without its key', why: 'stolen' },
+      { title: 'Replace the CA of orders without its key', why: 'stolen' },
     ]);
     expect([await admitted(old), await admitted(await copyClientFiles(current.client, clusterId))]).toEqual([ALL, ALL]);
     const { operationId } = await current.client.clusters.apply({ name: 'orders', plan: null, why: 'an upgrade' });

@@ -151,7 +151,7 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     const few = await withTwoHostsUnwritable(async () =>
       ended(under.client, await rotate({ authority: true, hold: true })),
     );
-    expect(few.failure?.message).toContain('Only 1 of 3 nodes trust the new authority');
+    expect(few.failure?.message).toContain('Only 1 of 3 nodes trust the new CA');
     expect(printed(few.failure)).toContain('--authority --hold');
     expect((await filesNow()).cert).toBe(old.cert);
     await underLoad(async () => {
@@ -178,7 +178,7 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
   it('keeps both authorities if most hosts are lost between two stages', async () => {
     await succeeded(under.client, await rotate({ authority: true, hold: true }));
     const few = await withTwoHostsUnwritable(async () => ended(under.client, await rotate({ finish: true })));
-    expect(few.failure?.message).toContain('Only 1 of 3 nodes have certificates of the new authority');
+    expect(few.failure?.message).toContain('Only 1 of 3 nodes have certificates of the new CA');
     expect((await onHosts('tls/ca.pem')).map((text) => text.match(/BEGIN/g)?.length)).toEqual([2, 2, 2]);
     expect(await admitted(await filesNow())).toEqual(ALL);
     await succeeded(under.client, await rotate({ finish: true }));
@@ -278,7 +278,7 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
   it('replaces an authority that has expired, without being asked to', async () => {
     await expire('authority');
     const { outcome } = await succeeded(under.client, await rotate({}));
-    expect(outcome).toContain('Its authority was no longer valid');
+    expect(outcome).toContain('Its CA was no longer valid');
     expect(await until('a write', async () => swapped(await filesNow(), 'a', 'last'))).toBe('kept');
     await whole();
     expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, warnings: [] });

@@ -236,7 +236,7 @@ describe('with mutual TLS', () => {
     expect(list.members[0]?.clientURLs).toEqual(['https://127.0.0.1:1']);
   });
 
-  test.each(['no certificate', "another authority's certificate"])('a client with %s does not', async (which) => {
+  test.each(['no certificate', "another CA's certificate"])('a client with %s does not', async (which) => {
     const { authority, address } = await secured();
     const stranger = await issue(await createAuthority('c-bbbbbbbb', Date.now()), operatorLeaf(), Date.now());
     const shown = which === 'no certificate' ? [] : [Buffer.from(stranger.key), Buffer.from(stranger.certificate)];

@@ -106,7 +106,7 @@ describe('the certificates of a running node', () => {
     const node = await serving(authority, await leafOf(authority));
     node.write({ ca: (await createAuthority('c-bbbbbbbb', Date.now())).certificate });
     for (let looks = 0; looks < 3; looks++) await node.look();
-    expect(node.heard).toEqual(['no authority in ca has signed cert']);
+    expect(node.heard).toEqual(['no CA in ca has signed cert']);
     expect(await isServed(await node.connect(authority))).toBe(true);
   });
 

@@ -112,7 +112,7 @@ export class NodeCertificates {
     const texts = checked(this.#files, found);
     const { ca, cert } = this.#files.peer;
     // The node would refuse its peers, or they would refuse it.
-    if (!isSignedByOne(texts.peer)) throw new CertificateError(`no authority in ${ca.where} has signed ${cert.where}`);
+    if (!isSignedByOne(texts.peer)) throw new CertificateError(`no CA in ${ca.where} has signed ${cert.where}`);
     this.#texts = found;
     this.#loaded = describe(texts, trustTextIn(this.#files, found));
     this.peer.replace(texts.peer);

@@ -14,7 +14,7 @@ test('what another node does wrong a thousand times is told a few times, and eve
   expect(lines).toHaveLength(20);
   eventLog.onCoreEvent({ kind: 'leaderChanged', leader: 3, ballot: 1027 });
   expect(lines).toHaveLength(21);
-  expect(eventLog.after(0).at(-1)?.text).toBe('believes node-3 leads under ballot 1.3');
+  expect(eventLog.after(0).at(-1)?.text).toBe('sees node-3 as leader under ballot 1.3');
 });
 
 test('a leader that steps down after it stood still says how late that is, before and after its first tick', () => {

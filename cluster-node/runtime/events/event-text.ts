@@ -45,9 +45,7 @@ export function nodeEventOf(event: CoreEvent, nameOf: (member: MemberSlot) => st
     case 'leaderChanged': {
       const { kind, ballot, leader } = event;
       const text =
-        leader === 0
-          ? 'believes in no leader'
-          : `believes ${nameOf(leader)} leads under ballot ${formatBallot(ballot)}`;
+        leader === 0 ? 'sees no leader' : `sees ${nameOf(leader)} as leader under ballot ${formatBallot(ballot)}`;
       return { kind, ballot, memberSlot: leader, text };
     }
     case 'transferFailed':

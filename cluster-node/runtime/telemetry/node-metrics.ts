@@ -59,7 +59,7 @@ function putIdentity(text: Exposition, { clusterId, self, certificatesEndAtUnixM
 
 function putConsensus(text: Exposition, { self, core, meters, pendingCalls }: MetricSources): void {
   const role = core.configuration.members.find(({ memberSlot }) => memberSlot === self.memberSlot)?.role;
-  text.gauge('etcd_server_has_leader', 'Whether this node believes in a leader.', Number(core.believedLeader !== 0));
+  text.gauge('etcd_server_has_leader', 'Whether this node has a leader.', Number(core.believedLeader !== 0));
   text.gauge('etcd_server_is_leader', 'Whether this node leads.', Number(core.role === 'leader'));
   text.gauge('etcd_server_is_learner', 'Whether this node is a learner.', Number(role === 'learner'));
   text.counter(
@@ -73,8 +73,8 @@ function putConsensus(text: Exposition, { self, core, meters, pendingCalls }: Me
   text.gauge('etcd_server_proposals_pending', 'Requests of clients that wait at this node.', pending);
   const { failedProposals } = meters.tally;
   text.counter('etcd_server_proposals_failed_total', 'Changes that were refused or given up.', failedProposals);
-  text.gauge('synod_believed_leader', 'Member slot of the believed leader; 0: none.', core.believedLeader);
-  text.gauge('synod_leader_ballot', 'Ballot of the believed leader.', core.leaderBallot);
+  text.gauge('synod_believed_leader', 'Member slot of the leader that the node follows; 0: none.', core.believedLeader);
+  text.gauge('synod_leader_ballot', 'Ballot of the leader that the node follows.', core.leaderBallot);
   text.gauge('synod_promised_ballot', 'Highest ballot that this node has promised.', core.promised);
   text.gauge('synod_accepted_slot', 'Highest slot with an accepted value here.', core.acceptedUpTo);
   text.gauge('synod_undecided_slots', 'Slots that are proposed and not decided.', core.undecidedSlots);

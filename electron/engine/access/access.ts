@@ -66,7 +66,7 @@ async function planAccess(parts: AccessParts, { clusterId, change }: AccessQuest
   if (change.kind !== 'authEnable' || before.isEnabled || (await parts.staysRoot(clusterId)))
     return { nodes, before, plan, remedies: undefined };
   const lockedOut =
-    "This console would lock itself out: it lacks the authority's key, and not every node is known to run a release that admits it through SSH. Import the key first.";
+    'This console would lock itself out: it lacks the CA key, and not every node is known to run a release that admits it through SSH. Import the key first.';
   const remedies: AccessPreview['remedies'] = [{ kind: 'exportKeys', cluster: nodes.cluster }, { kind: 'importKeys' }];
   return { nodes, before, plan: { ...plan, refusals: [...plan.refusals, lockedOut] }, remedies };
 }

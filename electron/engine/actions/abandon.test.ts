@@ -19,7 +19,7 @@ function judged(given: Pick<KeysState, 'replacement' | 'ifAbandoned'>, lifecycle
 const paused = { replacement: 'paused', ifAbandoned: 'oldAuthority' } as const;
 
 it('abandons a new authority, and warns of the clients that have moved', () => {
-  const warnings = [expect.stringContaining('clients with files of the given-up authority are refused')];
+  const warnings = [expect.stringContaining('clients with files of the given-up CA are refused')];
   expect(judged(paused, 'provisioned')).toEqual({ offers: 1, instead: [], warnings });
 });
 

@@ -16,9 +16,9 @@ const KEYS_STAY = 'The replacement of certificates stays as it is.';
 const afterKeys: Readonly<Record<Abandoned, string>> = {
   sameAuthority: 'The nodes are to keep the certificates that were issued for them so far.',
   oldAuthority:
-    "The replacement of the authority is given up, and the clients' files on this computer fit the present one again. After the apply, clients with files of the given-up authority are refused.",
+    "The replacement of the CA is given up, and the clients' files on this computer fit the present one again. After the apply, clients with files of the given-up CA are refused.",
   newAuthority:
-    'The old authority cannot be brought back, so the new one is to be the only one, without further stages. After the apply, clients need the files that are on this computer, and writes may pause for some seconds.',
+    'The old CA cannot be brought back, so the new one is to be the only one, without further stages. After the apply, clients need the files that are on this computer, and writes may pause for some seconds.',
 };
 
 export const abandon: ActionKind<ActionOf<'abandon'>> = {
@@ -77,7 +77,7 @@ function whyKeysStay(status: ClusterStatus): string | null {
   const { keys, members } = status;
   if (!keys?.replacement) return null;
   if (keys.ifAbandoned === undefined)
-    return 'This replacement cannot be abandoned, because this computer does not have the key of the other authority.';
+    return 'This replacement cannot be abandoned, because this computer does not have the key of the other CA.';
   const isEarlier = members.some(({ sample }) => sample !== null && sample.certificates === undefined);
   return keys.ifAbandoned === 'newAuthority' && isEarlier
     ? 'This replacement cannot be abandoned any more, because nodes of an earlier release must go through its stages.'

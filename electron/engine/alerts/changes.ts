@@ -215,7 +215,7 @@ function authoritiesIn(text: string): string {
   }
   throw new FailureError({
     kind: 'badInput',
-    message: "The receiver's authority is no certificate in PEM form.",
+    message: "The receiver's CA is no certificate in PEM form.",
     nextStep: 'Give a file that begins with "-----BEGIN CERTIFICATE-----".',
   });
 }

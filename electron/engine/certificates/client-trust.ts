@@ -55,10 +55,7 @@ export async function clientCasIn(files: readonly string[], nowUnixMs: number): 
     const all = await readCertificates([file]);
     const authorities = all.filter((one) => new X509Certificate(one).ca);
     if (authorities.length === 0)
-      throw badCa(
-        `${subjectOf(all[0] ?? '')} is no authority.`,
-        'Give the certificate of the authority that signed it.',
-      );
+      throw badCa(`${subjectOf(all[0] ?? '')} is no CA.`, 'Give the certificate of the CA that signed it.');
     const isAbove = (one: string) =>
       authorities.some((other) => subjectOf(other) !== subjectOf(one) && isIssuedBy(other, one));
     for (const one of authorities) if (!isAbove(one)) lowest.add(one);
@@ -72,7 +69,7 @@ export async function clientCasIn(files: readonly string[], nowUnixMs: number): 
 function withinLimit(clientCas: string[]): string[] {
   if (clientCas.length <= CLIENT_CAS_AT_MOST) return clientCas;
   throw badCa(
-    `That makes ${clientCas.length} authorities for clients, and the limit is ${CLIENT_CAS_AT_MOST}.`,
+    `That makes ${clientCas.length} CAs for clients, and the limit is ${CLIENT_CAS_AT_MOST}.`,
     'Give only those that sign your clients.',
   );
 }
@@ -84,7 +81,7 @@ export function sayClientCas(clientCas: readonly string[]): string {
 
 function addClientCas(added: readonly string[], { cluster, before }: TrustFacts): TrustPlan {
   return {
-    title: `Trust a further authority for the clients of ${cluster}`,
+    title: `Trust a further CA for the clients of ${cluster}`,
     runs: added.map((one) => `Admit the clients of ${subjectOf(one)} (${fingerprintOf(one)}).`),
     warnings: [sayClientCas(added)],
     after: { ...before, clientCas: withinLimit([...new Set([...before.clientCas, ...added])]) },
@@ -96,13 +93,13 @@ function removeClientCa(given: string, { cluster, before }: TrustFacts): TrustPl
   const [one, ...others] = before.clientCas.filter((each) => fingerprintOf(each).startsWith(start));
   if (one === undefined || others.length > 0)
     throw badCa(
-      `${one === undefined ? 'No' : 'More than one'} authority for the clients of ${cluster} has the fingerprint ${given}.`,
+      `${one === undefined ? 'No' : 'More than one'} CA for the clients of ${cluster} has the fingerprint ${given}.`,
       before.clientCas.length === 0
         ? 'It has none. If a removal was interrupted, apply its plan.'
         : `It has ${listed(before.clientCas.map((each) => `${subjectOf(each)} (${fingerprintOf(each)})`))}.`,
     );
   return {
-    title: `Stop trusting an authority for the clients of ${cluster}`,
+    title: `Stop trusting a CA for the clients of ${cluster}`,
     runs: [`Refuse the clients of ${subjectOf(one)}, and close their connections.`],
     warnings: [],
     after: { ...before, clientCas: before.clientCas.filter((each) => each !== one) },
@@ -113,7 +110,7 @@ function clientAmong(certificates: readonly string[]): string {
   const [one, ...others] = certificates.filter((each) => !new X509Certificate(each).ca);
   if (one !== undefined && others.length === 0) return one;
   throw badCa(
-    one === undefined ? "The file has an authority's certificate." : "The file has several clients' certificates.",
+    one === undefined ? "The file has a CA's certificate." : "The file has several clients' certificates.",
     'Give the certificate of one client.',
   );
 }
@@ -124,10 +121,10 @@ function revokeCertificate(certificate: string, facts: TrustFacts): TrustPlan {
   const isOwn = facts.authorities.some((one) => isIssuedBy(certificate, one));
   // The cluster's own authority gives further names only to nodes.
   if (isOwn && (subjectAltName !== undefined || name === CONSOLE_USER))
-    throw badCa(`This is the certificate of a node, ${name}.`, 'To shut out its key, replace the authority.');
+    throw badCa(`This is the certificate of a node, ${name}.`, 'To shut out its key, replace the CA.');
   const isKnown = isOwn || facts.before.clientCas.some((one) => isIssuedBy(certificate, one));
   const serial = plainSerial(serialNumber);
-  const doubt = `No authority that ${facts.cluster} trusts has signed it directly. Check that it is the right file.`;
+  const doubt = `No CA that ${facts.cluster} trusts has signed it directly. Check that it is the right file.`;
   const revoked = { serial, issuer: serial.length < RANDOM_SERIAL_DIGITS ? issuer : null, name };
   return revoke(revoked, { ...facts, doubts: isKnown ? [] : [doubt] });
 }
@@ -144,17 +141,14 @@ function revokeSerial(typed: string, facts: TrustFacts): TrustPlan {
   const { cluster, authorities, before, needsUpgrade } = facts;
   const hasIt = (one: string) => plainSerial(new X509Certificate(one).serialNumber) === serial;
   if (authorities.some(hasIt))
-    throw badCa(
-      `This is the number of the authority of ${cluster} itself.`,
-      'To shut out its key, replace the authority.',
-    );
+    throw badCa(`This is the number of the CA of ${cluster} itself.`, 'To shut out its key, replace the CA.');
   const clientCas = before.clientCas.filter(hasIt).map(subjectOf);
   const doubts = [
     clientCas.length > 0
-      ? `This is the number of the authority ${listed(clientCas)}. All its clients are refused.`
-      : 'This console has issued no certificate with this number, so a mistyped one would go unnoticed. If an authority below a client CA has it, all its clients are refused. For one above a client CA, remove that client CA instead.',
-    'The number is refused whichever authority has given it.',
-    ...(needsUpgrade ? ["Older nodes ignore an authority's number. Apply the plan to upgrade them."] : []),
+      ? `This is the number of the CA ${listed(clientCas)}. All its clients are refused.`
+      : 'This console has issued no certificate with this number, so a mistyped one would go unnoticed. If a CA below a client CA has it, all its clients are refused. For one above a client CA, remove that client CA instead.',
+    'The number is refused whichever CA has given it.',
+    ...(needsUpgrade ? ["Older nodes ignore a CA's number. Apply the plan to upgrade them."] : []),
   ];
   return revoke({ serial, issuer: null, name: null }, { ...facts, doubts });
 }
@@ -167,7 +161,7 @@ function revoke(
   if (!isRepeated && before.revoked.length >= REVOKED_AT_MOST)
     throw badCa(
       `${cluster} has ${REVOKED_AT_MOST} revoked certificates, which is the limit.`,
-      'Replace the authority that signed this one, or stop trusting it.',
+      'Replace the CA that signed this one, or stop trusting it.',
     );
   const own = issued.find(({ serial }) => serial === one.serial);
   const siblings = issued.filter(({ name, serial }) => name === one.name && serial !== one.serial);

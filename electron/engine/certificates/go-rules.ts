@@ -198,7 +198,7 @@ function rights({ extension, hasVersion, below }: Link): Finding {
   if (basic === undefined && hasVersion) return { fault: 'has no basicConstraints', instead: 'with CA:TRUE' };
   // Unlike OpenSSL, Go also counts the certificate with which an authority has signed its own next key.
   if (below.length > (numberOf(basic?.items.find(({ tag }) => tag === TAG.integer)) ?? Infinity))
-    return { fault: 'allows too few authorities below it', instead: `with a path length of ${below.length}` };
+    return { fault: 'allows too few CAs below it', instead: `with a path length of ${below.length}` };
   const usages = extension('extendedKeyUsage')?.items.map(oidOf) ?? FOR_SERVERS;
   if (usages.some((usage) => FOR_SERVERS.includes(usage))) return null;
   return { fault: 'is not meant for TLS servers', instead: 'with the extended key usage serverAuth' };

@@ -64,7 +64,7 @@ export async function issuerAmong(
   if (!new X509Certificate(own).ca)
     throw badCa(
       `${subjectOf(own)} may not sign certificates.`,
-      'Have it signed as a subordinate authority, with CA:TRUE and the key usage keyCertSign.',
+      'Have it signed as a subordinate CA, with CA:TRUE and the key usage keyCertSign.',
     );
   if (signingAlgorithmOf(createPrivateKey(key)) === null)
     throw badCa('Synod cannot sign with this kind of key.', 'Use RSA, Ed25519, or EC with P-256, P-384 or P-521.');
@@ -93,7 +93,7 @@ export async function issuerAmong(
   if (refusal === null) return { chain, key };
   throw badCa(
     `Clients would refuse the certificates that ${subjectOf(own)} signs: ${refusal}.`,
-    'Have it signed again, as an authority that may issue certificates for TLS servers.',
+    'Have it signed again, as a CA that may issue certificates for TLS servers.',
   );
 }
 

@@ -21,7 +21,7 @@ const PATIENCE_MS = 2000;
 const SCAN_MS = 30_000;
 /** Lists are recorded every five seconds. */
 const LIST_GAP_MS = 20_000;
-const TOO_OLD = 'runs an earlier release, which does not count calls. Apply the cluster to upgrade it.';
+const TOO_OLD = 'runs an earlier release, which does not count requests. Apply the cluster to upgrade it.';
 
 export interface ClientListsParts {
   readonly store: Pick<FleetStore, 'cluster' | 'listMembers'>;
@@ -127,7 +127,7 @@ function countedIn({ name, problem, ...recording }: NodeRecording, { fromUnixMs,
   if (problem !== null) return lacking(`${name}: ${problem}`);
   if (samples.length === 0) return lacking(`${name} has no flight record of this period.`);
   if (samples.some((sample) => callsIn(sample) === null))
-    return lacking(`${name} ran an earlier release in this period, which does not count calls.`);
+    return lacking(`${name} ran an earlier release in this period, which does not count requests.`);
   const firstCall = samples.find((sample) => totalOf(callsIn(sample) ?? {}) > 0);
   const listedFrom = recording.traffic?.[0]?.atUnixMs ?? recording.readAtUnixMs;
   if (firstCall !== undefined && listedFrom - firstCall.atUnixMs > LIST_GAP_MS)

@@ -81,13 +81,13 @@ export async function caSteps(
   const keys = keysOf(clusterId);
   const issuer = file.ca === undefined ? null : cas.get(file.ca);
   if (!isSameRoot(await keys.issuers.last(), issuer)) {
-    const text = `"ca" cannot change this way: the clients of ${name} would have to trust another root. Bring it in together with a new authority, in stages.`;
+    const text = `"ca" cannot change this way: the clients of ${name} would have to trust another root. Bring it in together with a new CA, in stages.`;
     const way = advice(text, { kind: wanted === null ? 'useOwnCa' : 'replaceRoot', cluster: name, ca: file.ca });
     return { steps: [], ...objections([way], []) };
   }
   // A renewal would end the pause, and shut out the clients that have not moved yet.
   if ((await keys.rotation.current())?.authority) {
-    const text = `"ca" cannot change while the authority of ${name} is being replaced. Finish that first.`;
+    const text = `"ca" cannot change while the CA of ${name} is being replaced. Finish that first.`;
     return { steps: [], ...objections([advice(text, { kind: 'finishAuthority', cluster: name })], []) };
   }
   // This step comes last, so it must not be the first to find out.

@@ -55,7 +55,7 @@ export function previewOf(drill: Drill, setting: Setting): DrillPreview {
     refusedLines,
     layers: layersIn(drill, setting),
     ...(drill.load && {
-      load: `${drill.load.rate} calls a second, with values of ${formatBytes(drill.load.valueBytes)}`,
+      load: `${drill.load.rate} requests a second, with values of ${formatBytes(drill.load.valueBytes)}`,
     }),
     probes: drill.probes.map(({ name, text }) => `${name}: ${text}`),
     commands: drill.probes.flatMap(({ name, question }) =>

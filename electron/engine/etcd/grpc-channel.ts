@@ -124,7 +124,7 @@ export class GrpcChannel {
         if (status?.['grpc-status'] === '0') resolve(unframed(chunks));
         else if (status) reject(errorOfStatus(status, this.#endpoint.endpoint));
         else if (stream.rstCode === http2.constants.NGHTTP2_REFUSED_STREAM)
-          reject(this.#error('unavailable', 'the node accepts no more calls on this connection'));
+          reject(this.#error('unavailable', 'the node accepts no more requests on this connection'));
         else reject(this.#error('timeout', 'the connection was lost before the answer', failure));
       });
     });

@@ -21,7 +21,7 @@ export async function periodJournal(parts: JournalParts, period: ClusterPeriod):
     sources.map(async (source) => {
       const { name } = members.find(({ nodeId }) => nodeId === source.sourceId) ?? parts.hosts.get(source.sourceId);
       const { entries, lack } = await linesOf(source, period, parts.clock);
-      return { entries, missing: lack === null ? [] : [`Journal of ${name}: ${lack}`] };
+      return { entries, missing: lack === null ? [] : [`Log of ${name}: ${lack}`] };
     }),
   );
   return { entries: mergeEntries(read.map(({ entries }) => entries)), missing: read.flatMap(({ missing }) => missing) };

@@ -58,7 +58,7 @@ export async function checkBackupChange({ place }: Pick<StoredCluster, 'place'>,
   if (recipients) await encrypterFor(recipients);
   if (store?.kind === 's3' && !URL.canParse(store.url)) throw badInput(`${store.url} is no URL.`, 'Correct it.');
   if (store?.kind === 's3' && store.ca !== undefined && !isCertificate(store.ca))
-    throw badInput('The authority for S3 is no certificate.', 'Give a PEM file with certificates, and no key in it.');
+    throw badInput('The CA for S3 is no certificate.', 'Give a PEM file with certificates, and no key in it.');
   if (store?.kind !== 'folder') return;
   const isIn = (folder: string) => `${store.path}/`.startsWith(`${folder}/`);
   const own = hostPlace('system').roots.find(isIn);

@@ -32,10 +32,10 @@ it('tells a console that another one has replaced the authority, and does not bl
 });
 
 it.for([
-  ['a node still trusts its authority', NOW, {}],
+  ['a node still trusts its CA', NOW, {}],
   ['a node was left out of a replacement', NOW - 1000, {}],
   ['a node is of an earlier release', undefined, {}],
-  ['it replaces the authority itself', NOW + 1000, { ifAbandoned: 'newAuthority' }],
+  ['it replaces the CA itself', NOW + 1000, { ifAbandoned: 'newAuthority' }],
 ] as const)('does not take a console to be behind if %s', ([, since, more]) => {
   const view = viewWith(since, more);
   expect(view).toMatchObject({ health: { level: 'warn' }, keys: { authorityKey: 'onlyHere' }, unfinished: [] });

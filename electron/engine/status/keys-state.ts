@@ -29,15 +29,15 @@ interface Observed {
 const sentences = {
   interrupted: 'The replacement of its certificates is not finished. Continue it.',
   paused:
-    'The replacement of its authority is not finished: both are trusted. Give all clients their new files, then finish it.',
+    'The replacement of its CA is not finished: both are trusted. Give all clients their new files, then finish it.',
   keepsFormer:
-    'Its nodes still trust an authority whose key is not on this computer. Give all clients their new files, then finish the replacement.',
+    'Its nodes still trust a CA whose key is not on this computer. Give all clients their new files, then finish the replacement.',
 } as const;
 
 /** Finishing here would drop the newer authority, and with it every client that has moved. */
 export function whenSuperseded(cluster: string): Advice {
   return advice(
-    'Another console began to replace its authority, and the new key is not on this computer. Finish the replacement there. If that console is lost, put a new authority in place: clients keep working.',
+    'Another console began to replace its CA, and the new key is not on this computer. Finish the replacement there. If that console is lost, put a new CA in place: clients keep working.',
     { kind: 'replaceLostAuthority', cluster },
   );
 }
@@ -56,7 +56,7 @@ export function underLaterAuthority<Member extends { readonly sample: Pick<NodeS
 
 export function sayLaterAuthority(cluster: string, host: string | undefined): Advice {
   return advice(
-    `Another console has replaced the authority of ${cluster}. The nodes refuse the key and the clients' files on this computer. Take the cluster over again.`,
+    `Another console has replaced the CA of ${cluster}. The nodes refuse the key and the clients' files on this computer. Take the cluster over again.`,
     { kind: 'adoptCluster', host },
   );
 }

@@ -94,7 +94,7 @@ function knownAs(host: FleetHost): string {
   const addresses = addressesOf(host);
   const known = `${host.name} is known as ${listed(addresses)}.`;
   return addresses.every((address) => address.startsWith('127.'))
-    ? `${known} Clients on a loopback host usually call from 127.0.0.1; name that address to hit them at every node.`
+    ? `${known} Clients on a loopback host usually connect from 127.0.0.1; name that address to hit them at every node.`
     : known;
 }
 
@@ -121,7 +121,7 @@ function consequence(status: ClusterStatus, order: Order): Draft {
     ),
     warnings: [
       layerNotes[actsIn],
-      'Calls of these clients may fail although the cluster keeps writing.',
+      'Requests of these clients may fail although the cluster keeps writing.',
       ...hostsNamed(status, order.clients).map(knownAs),
       ...(order.clients?.length
         ? ['Behind an SSH tunnel, a proxy or NAT, a node sees that address, not that of the client.']
@@ -173,7 +173,7 @@ async function inject({ nodes, faults }: ActionPort, run: OperationRun, order: O
     ttlMs,
     holders,
     own: new Map(await Promise.all(holders.map(ownOf))),
-    step: `Set the deadline and disturb the clients ${layerWords[actsIn]}`,
+    step: `Set the deadline and apply the fault to the clients ${layerWords[actsIn]}`,
     proofs: [PROVE],
     proven: async (faultId) => {
       const { sentence } = await proveBite(faults, run, { faultId, holders, proof: proofs[actsIn] });

@@ -31,7 +31,7 @@ const secretForms: readonly (readonly [RegExp, string])[] = [
 export function scrubbed(bundle: Bundle, replace: (text: string) => string): Bundle {
   const journal = bundle.journal.filter(isHarmless);
   const dropped = bundle.journal.length - journal.length;
-  const notice = `Journals of the hosts: other programs may log secrets. Lines left out: ${dropped}.`;
+  const notice = `Logs of the hosts: other programs may log secrets. Lines left out: ${dropped}.`;
   const actions = bundle.actions.map((entry) => withoutData(entry, bundle.keyNames));
   const missing = dropped === 0 ? bundle.missing : [...bundle.missing, notice];
   const clean = (text: string) => replace(secretForms.reduce((rest, [form, by]) => rest.replace(form, by), text));

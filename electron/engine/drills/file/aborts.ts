@@ -40,7 +40,7 @@ export const abortKinds = {
       'recentErrors',
       // 0.29 * 100 is a little less than 29.
       Number((given.share(key) * RECENT_CALLS).toFixed(6)),
-      `more than ${given.text(key)} of the last ${RECENT_CALLS} calls failed`,
+      `more than ${given.text(key)} of the last ${RECENT_CALLS} requests failed`,
     ),
   'leader changes': (given, key) =>
     above('leaderChanges', given.count(key, 0, MAX_LEADER_CHANGES), `leader changes exceeded ${given.text(key)}`),

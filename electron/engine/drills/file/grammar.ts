@@ -23,7 +23,7 @@ export const drillGrammar: DrillGrammar = {
     name: ['lower-case letters, digits and "-"'],
     about: ['one sentence for the library'],
     steps: ['what happens, in order'],
-    load: ['calls that are due by the clock'],
+    load: ['requests that are due by the clock'],
     probes: ['questions to your application'],
     expect: ['limits that decide whether it passes'],
     abort: ['conditions that end it early'],
@@ -31,18 +31,18 @@ export const drillGrammar: DrillGrammar = {
   }),
   expect: entries<keyof typeof limitKinds>({
     'write gap': ['longest time without a write, at most', '5 s', '2 failovers'],
-    'p99 latency': ['of the calls, at most', '50 ms'],
-    errors: ['share of failed calls, at most', '5 %'],
+    'p99 latency': ['of the requests, at most', '50 ms'],
+    errors: ['share of failed requests, at most', '5 %'],
     'leader changes': ['elections and handovers, at most', '2'],
   }),
   abort: entries<keyof typeof abortKinds>({
     'write gap': ['if nothing is written for longer', '30 s'],
-    errors: ['if more of the recent calls fail', '50 %'],
+    errors: ['if more of the recent requests fail', '50 %'],
     'leader changes': ['if there are more', '10'],
     'nodes down': ['if more nodes do not answer', '1'],
   }),
   load: entries<(typeof loadEntries)[number]>({
-    rate: ['calls a second', '500'],
+    rate: ['requests a second', '500'],
     'value size': ['of each write', '1 KiB'],
   }),
   probes: entries<ProbeEntry>({

@@ -40,6 +40,6 @@ export function verdictOf(
   if (unhealed.length > 0) return say('unknown', 'the recovery is not confirmed');
   return say(
     'pass',
-    `${figures.writes} writes, none lost; the longest write gap was ${formatDuration(figures.writeGapMs)}`,
+    `${figures.writes} writes, none lost; the longest write downtime was ${formatDuration(figures.writeGapMs)}`,
   );
 }

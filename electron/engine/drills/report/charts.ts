@@ -25,7 +25,7 @@ export function chartsOf(run: Charted): DrillPicture[] {
     ...probeCharts(run),
     writesChart(run),
     barChart(run, 'Slowest answer in each second, ms', 'slowestMs'),
-    ...(run.figures.errors > 0 ? [barChart(run, 'Failed calls per second', 'errors')] : []),
+    ...(run.figures.errors > 0 ? [barChart(run, 'Failed requests per second', 'errors')] : []),
   ];
 }
 

@@ -9,9 +9,9 @@ const time = (ms: number | null) => (ms === null ? 'unknown' : formatDuration(ms
 
 const rows: Record<string, (run: Compared) => string> = {
   verdict: ({ verdict }) => verdictWords[verdict],
-  'write gap': ({ figures }) => time(figures.writeGapMs),
+  'write downtime': ({ figures }) => time(figures.writeGapMs),
   'leader changes': ({ figures }) => String(figures.leaderChanges),
-  'failed calls': ({ figures }) => `${figures.errors} of ${figures.operations}`,
+  'failed requests': ({ figures }) => `${figures.errors} of ${figures.operations}`,
   'lost writes': ({ figures }) => `${figures.lostWrites ?? 'unknown'} of ${figures.writes}`,
   'median latency': ({ figures }) => time(figures.p50Ms),
   'p99 latency': ({ figures }) => time(figures.p99Ms),

@@ -30,6 +30,6 @@ export function counterexamplePicture(calls: readonly ShownCall[]): DrillPicture
     ];
   });
   const title =
-    'Counterexample: the last answer contradicts the calls before it. Each bar spans from request to answer.';
+    'Counterexample: the last answer contradicts the requests before it. Each bar spans from request to answer.';
   return picture(title, bottom + 22, [...axis, ...rows]);
 }

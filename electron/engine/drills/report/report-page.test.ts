@@ -59,7 +59,7 @@ it('sets the prediction and the last run beside the figures', () => {
   const prediction = { ...report, figures: { ...figures, writeGapMs: 350 }, limits: ['Not simulated: x.'] };
   const previous = { ...report, figures: { ...figures, writeGapMs: 2000 }, isSameFile: false };
   const { html } = reportPage({ ...report, prediction, previous });
-  expect(html).toContain('<td>write gap<td>400 ms<td>350 ms<td>2 s');
+  expect(html).toContain('<td>write downtime<td>400 ms<td>350 ms<td>2 s');
   expect(html).toContain('another version of the file.<br>Not simulated: x.');
 });
 

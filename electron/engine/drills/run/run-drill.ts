@@ -174,7 +174,7 @@ function rootOf(error: unknown): unknown {
 function tell({ drill, probe: { log } }: Running, report: StepReport, doneSteps: number): void {
   report.progress(
     doneSteps / (drill.steps.length + 1),
-    `last write ${formatDuration(log.gapMs)} ago, longest gap ${formatDuration(log.longestGapMs)}`,
+    `last write ${formatDuration(log.gapMs)} ago, longest downtime ${formatDuration(log.longestGapMs)}`,
   );
 }
 

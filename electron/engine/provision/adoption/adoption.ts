@@ -126,7 +126,7 @@ async function look(parts: ClusterContext, request: AdoptionRequest, options: { 
       ...newest.differences,
       ...trusted
         .filter((one) => one !== certificate)
-        .map((one) => `Its authority is being replaced: the nodes also trust ${fingerprintOf(one)}.`),
+        .map((one) => `Its CA is being replaced: the nodes also trust ${fingerprintOf(one)}.`),
       ...differencesIn(record, found),
       ...record.members.flatMap((member) => {
         const moved = movedHost(store, found, member);

@@ -80,7 +80,7 @@ export function believedAuthorities(found: readonly FoundOnHost[], input: Belief
     const shown = [...new Set(all.map(fingerprintOf))].join(', ') || 'none';
     throw new FailureError({
       kind: 'wrongAuthority',
-      message: `No host shows the authority ${fingerprint}; what is shown: ${shown}. Nothing was taken over.`,
+      message: `No host shows the CA ${fingerprint}; what is shown: ${shown}. Nothing was taken over.`,
       nextStep: 'Compare the fingerprint with the console that has the cluster, and ask whether these are its hosts.',
     });
   }
@@ -91,8 +91,8 @@ export function believedAuthorities(found: readonly FoundOnHost[], input: Belief
     kind: byHost.length === 0 ? 'noAuthority' : 'authoritiesDiffer',
     message:
       byHost.length === 0
-        ? `None of the hosts has a node of ${clusterId} with the certificate of its authority.`
-        : `The hosts show different authorities for ${clusterId}: ${byHost.map(({ host, shown }) => `${host} ${shown.map(fingerprintOf).join(' ')}`).join('; ')}. Nothing was taken over.`,
+        ? `None of the hosts has a node of ${clusterId} with the certificate of its CA.`
+        : `The hosts show different CAs for ${clusterId}: ${byHost.map(({ host, shown }) => `${host} ${shown.map(fingerprintOf).join(' ')}`).join('; ')}. Nothing was taken over.`,
     nextStep:
       byHost.length === 0
         ? 'Select hosts that carry nodes of the cluster.'

@@ -12,24 +12,24 @@ export function adoptCluster(parts: ClusterContext, request: AdoptionRequest & {
   return parts.audit.act(
     { kind: 'clusterAdopt', title: 'Take over a cluster from its hosts' },
     () => adopt(parts, request),
-    ({ name, sequence, authority }) => `${name}, record ${sequence}, authority ${authority}`,
+    ({ name, sequence, authority }) => `${name}, record ${sequence}, CA ${authority}`,
   );
 }
 
 export function exportKeys(parts: ClusterContext, request: { clusterId: string; passphrase: string }) {
   const { name: cluster } = parts.store.cluster(request.clusterId);
   return parts.audit.act(
-    { kind: 'keysExport', title: `Export the key of ${cluster}'s authority`, cluster },
+    { kind: 'keysExport', title: `Export the key of ${cluster}'s CA`, cluster },
     () => sealKeys(parts, request),
-    ({ authority }) => `authority ${authority}`,
+    ({ authority }) => `CA ${authority}`,
   );
 }
 
 export function importKeys(parts: ClusterContext, request: { sealed: string; passphrase: string }) {
   return parts.audit.act(
-    { kind: 'keysImport', title: "Import the key of a cluster's authority" },
+    { kind: 'keysImport', title: "Import the key of a cluster's CA" },
     () => keepSealedKeys(parts, request),
-    ({ name, authority }) => `${name}, authority ${authority}`,
+    ({ name, authority }) => `${name}, CA ${authority}`,
   );
 }
 
@@ -71,8 +71,8 @@ async function keepSealedKeys(
   if (before.length > 0 && !before.includes(authority))
     throw new FailureError({
       kind: 'otherAuthority',
-      message: `This file has the authority ${authority} of ${name}, and this console knows ${before.join(', ')} as that of ${clusterId}. Nothing was changed.`,
-      nextStep: `Find out which one is right. If the authority was replaced, first take the cluster over from its hosts with the fingerprint ${authority}.`,
+      message: `This file has the CA ${authority} of ${name}, and this console knows ${before.join(', ')} as that of ${clusterId}. Nothing was changed.`,
+      nextStep: `Find out which one is right. If the CA was replaced, first take the cluster over from its hosts with the fingerprint ${authority}.`,
       remedies: [{ kind: 'adoptCluster', authority }],
     });
   await mkdir(keys.dir, { recursive: true, mode: 0o700 });

@@ -8,7 +8,7 @@ const notSent = (code?: string) => new EtcdCallError('notSent', '', { cause: Obj
 it.for([
   ['no connection', notSent(), 'showLog', true],
   ['an expired certificate', notSent('CERT_HAS_EXPIRED'), 'replaceAuthority', false],
-  ['another authority', notSent('UNABLE_TO_VERIFY_LEAF_SIGNATURE'), 'replaceAuthority', false],
+  ['another CA', notSent('UNABLE_TO_VERIFY_LEAF_SIGNATURE'), 'replaceAuthority', false],
   ['a full disk', new EtcdCallError('refused', '', { refusal: 'noSpace' }), 'readRunbook', false],
   ['no leader', new EtcdCallError('unavailable', ''), 'showStatus', false],
 ] as const)('advises by the cause: %s', ([, error, remedy, namesFirewall]) => {

@@ -46,7 +46,7 @@ function adviceFor({ clusterId: cluster, name: node, formerAddresses }: Asked, e
   if (error.refusal === 'noSpace')
     return advice("The leader's disk is full: free some space.", { kind: 'readRunbook', runbook: 'disk-full' });
   if (error.kind === 'refused')
-    return advice('The node answers, but refuses the call: remove what it names.', {
+    return advice('The node answers, but refuses the request: remove what it names.', {
       kind: 'readRunbook',
       runbook: 'clients-not-served',
     });

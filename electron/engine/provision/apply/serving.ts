@@ -59,7 +59,7 @@ function noQuorum(status: ClusterStatus): FailureError {
     if (!sample) return `${name} does not answer${service?.reason ? ` (${service.reason})` : ''}`;
     const leader = members.find((other) => other.memberSlot === sample.believedLeader)?.name ?? 'no leader';
     const reached = sample.peers.filter((peer) => peer.connected).length;
-    return `${name} believes in ${leader} and reaches ${reached} of ${members.length - 1} peers`;
+    return `${name} follows ${leader} and reaches ${reached} of ${members.length - 1} peers`;
   });
   const names = members.map(({ hostId }) => hosts.get(hostId)?.name ?? hostId);
   const otherwise = advice(

@@ -129,8 +129,7 @@ export function verifyRecord(text: string, authorities: readonly string[]): Sign
   if (!signature.success) throw new RangeError('it is not signed');
   const { authority, value } = signature.data;
   const certificate = authorities.find((one) => fingerprintOf(one) === authority);
-  if (certificate === undefined)
-    throw new RangeError(`it is signed by the authority ${authority}, not by the expected one`);
+  if (certificate === undefined) throw new RangeError(`it is signed by the CA ${authority}, not by the expected one`);
   // Verifies the whole content, including fields that this version does not know.
   const isTrue = verify(
     'sha256',

@@ -58,7 +58,7 @@ export function wayToNewAuthority(host: string, text: string, authorities: reado
   const authority = claimedAuthority(text);
   if (authority === null || isOfKnownAuthority(text, authorities)) return null;
   return advice(
-    `If another console replaced the cluster's authority and shows ${authority} as the new one, take the cluster over with that fingerprint.`,
+    `If another console replaced the cluster's CA and shows ${authority} as the new one, take the cluster over with that fingerprint.`,
     { kind: 'adoptCluster', host, authority },
   );
 }

@@ -11,5 +11,5 @@ it('names the nodes that clients cannot verify with their old files', async () =
   });
   const kept = await node('node-1', old);
   expect(sayKeptAccess([kept])).toBe('with the same endpoints and certificates.');
-  expect(sayKeptAccess([kept, await node('node-2', next)])).toContain('of node-2 are from the new authority');
+  expect(sayKeptAccess([kept, await node('node-2', next)])).toContain('of node-2 are from the new CA');
 });

@@ -13,7 +13,7 @@ interface Recovered {
 export function sayKeptAccess(nodes: readonly Recovered[]): string {
   const names = nodes.filter(isUnderNewAuthority).map(({ member }) => member.name);
   if (names.length === 0) return 'with the same endpoints and certificates.';
-  return `with the same endpoints. The certificates of ${listed(names)} are from the new authority: clients need their new files to connect there.`;
+  return `with the same endpoints. The certificates of ${listed(names)} are from the new CA: clients need their new files to connect there.`;
 }
 
 function isUnderNewAuthority({ keys }: Recovered): boolean {

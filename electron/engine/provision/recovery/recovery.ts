@@ -96,7 +96,7 @@ function headOf(cluster: StoredCluster, survivors: readonly string[]) {
 }
 
 const refuseWithoutKey: ClusterStep = {
-  title: "Check that this console has the authority's key",
+  title: 'Check that this console has the CA key',
   risk: 'none',
   run: ({ parts, cluster }) => parts.keysOf(cluster.clusterId).refuseWithoutKey(cluster.name),
 };

@@ -49,7 +49,7 @@ function refuseOtherRoot(cluster: string, { order, round, hasKey, hasExpired }: 
     message: `The clients of ${cluster} would have to trust another root. Nothing was changed.`,
     nextStep: order.authority
       ? 'First finish the replacement that is under way, or renew certificates that have expired. Then run this again.'
-      : 'Bring it in together with a new authority, in stages, so that clients can move.',
+      : 'Bring it in together with a new CA, in stages, so that clients can move.',
     remedies: [
       order.authority
         ? { kind: round === 'renew' ? 'rotateCertificates' : 'finishAuthority', cluster }

@@ -143,7 +143,7 @@ async function sayEnding(done: Done): Promise<Advice[]> {
   const onlyCopy = advice('This computer has the only copy of the new key: export it.', { kind: 'saveKeys', cluster });
   // During a pause, an export still has the old key.
   const exportIt = ending === 'paused' || keys.isCopied(pair) ? [] : [onlyCopy];
-  const named = `a new authority, ${fingerprintOf(authority)}`;
+  const named = `a new CA, ${fingerprintOf(authority)}`;
   if (ending === 'paused' || ending === 'keptFormer')
     return [
       advice(
@@ -153,12 +153,12 @@ async function sayEnding(done: Done): Promise<Advice[]> {
       ...exportIt,
     ];
   if (ending === 'replaced' || !before.hasKey) {
-    const why = before.hasKey && before.validAuthority === null ? 'Its authority was no longer valid. ' : '';
+    const why = before.hasKey && before.validAuthority === null ? 'Its CA was no longer valid. ' : '';
     const old = ending === 'replaced' ? '; those of the old one are refused' : '';
     const text = `${why}${cluster} runs on certificates of ${named}${old}. Clients need the files that are here now: ${files}.`;
     return [text, ...exportIt];
   }
-  const ends = `Its authority expires on ${dateOf(authority)}, and all certificates with it. Replace it before then.`;
+  const ends = `Its CA expires on ${dateOf(authority)}, and all certificates with it. Replace it before then.`;
   return [
     `${cluster} runs on new certificates.`,
     renewed.size === 0

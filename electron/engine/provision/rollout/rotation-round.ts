@@ -157,7 +157,7 @@ function enter(phase: RotationPhase): ClusterStep {
 
 /** From here on the new authority signs, because hosts will soon know no other. */
 function recordAuthority(phase: HostPhase): ClusterStep {
-  return onKeys(`${stages[phase]}: sign the record with the new authority`, (_, { claim }) => claim.recordProgress());
+  return onKeys(`${stages[phase]}: sign the record with the new CA`, (_, { claim }) => claim.recordProgress());
 }
 
 function install(course: Course, phase: HostPhase): ClusterStep[] {
@@ -193,9 +193,9 @@ function renewClients({ order, renewed }: Course): ClusterStep {
 
 /** What the nodes that were reached have got from a phase, and what follows if they are too few. */
 const ifTooFew = {
-  trustBoth: 'trust the new authority, so clients must keep their files',
-  renew: 'have certificates of the new authority, so both authorities stay trusted',
-  forgetOld: 'have dropped the old authority, so the others still admit its clients',
+  trustBoth: 'trust the new CA, so clients must keep their files',
+  renew: 'have certificates of the new CA, so both CAs stay trusted',
+  forgetOld: 'have dropped the old CA, so the others still admit its clients',
 } as const;
 
 /** Hosts can go away at any time. Without most of them, the next phase would split the cluster or be in name only. */

@@ -65,7 +65,7 @@ it("saves the nodes' certificates before it replaces a lost key, and then makes 
   const { steps } = planOf({ authority: true }, lost);
   expect(steps.filter(({ risk }) => risk !== 'none').map(({ title }) => title)).toEqual([
     "Fetch the nodes' certificates",
-    'Create an authority in place of the lost one',
+    'Create a CA in place of the lost one',
     'Replace the certificates',
   ]);
 });

@@ -58,7 +58,7 @@ export const rotation: Change<Order, RotationFacts, ProvisioningParts> = {
     const isLost = order.authority && !keys.hasKey;
     return {
       kind: 'certificatesRotate',
-      title: isLost ? `Replace the authority of ${name} without its key` : `Replace the certificates of ${name}`,
+      title: isLost ? `Replace the CA of ${name} without its key` : `Replace the certificates of ${name}`,
       cluster,
       // Without valid certificates and their key, a restore or recovery can be neither continued nor begun anew.
       unfinished: needsRepair && cluster.lifecycle !== 'destroying' ? 'judged' : undefined,
@@ -71,7 +71,7 @@ export const rotation: Change<Order, RotationFacts, ProvisioningParts> = {
       ],
       outcome: (work) =>
         isFinished
-          ? `Nothing to finish: the nodes of ${name} trust one authority.`
+          ? `Nothing to finish: the nodes of ${name} trust one CA.`
           : sayRotation({ ...work, ...progress, before: keys }),
     };
   },
@@ -89,20 +89,20 @@ function refuseOrder(order: Order, { cluster, keys, hasCertificates, isSupersede
   if (isSuperseded && !order.authority)
     throw new FailureError({
       kind: 'rotationUnderWay',
-      message: `The nodes of ${name} trust a newer authority than this console's, and clients may have moved to it. Nothing was changed.`,
+      message: `The nodes of ${name} trust a newer CA than this console's, and clients may have moved to it. Nothing was changed.`,
       ...asNextStep(whenSuperseded(name)),
     });
   if (!hasKey && !order.authority) throw noAuthorityKey(name);
   if (!hasKey && order.confirmName !== name)
     throw new FailureError({
       kind: 'notConfirmed',
-      message: `The key of the authority of ${name} is not on this console. A new authority takes the cluster from any console that has that key; its name was not repeated.`,
+      message: `The CA key of ${name} is not on this console. A new CA takes the cluster from any console that has that key; its name was not repeated.`,
       nextStep: `Type ${name} to confirm.`,
     });
   if (begun?.isOrdered && !order.authority && !order.finish && !isExpired)
     refuseBeside(
       advice(
-        `The authority of ${name} is being replaced. Continuing that locks out clients with the old files, so a renewal does not do it.`,
+        `The CA of ${name} is being replaced. Continuing that locks out clients with the old files, so a renewal does not do it.`,
         { kind: 'continueAuthority', cluster: name },
         { kind: 'abandonChange', cluster: name },
       ),
@@ -111,7 +111,7 @@ function refuseOrder(order: Order, { cluster, keys, hasCertificates, isSupersede
   if (!order.hold || (canHold && !order.finish)) return;
   throw new FailureError({
     kind: 'refused',
-    message: `There is no point to pause at: ${order.finish ? 'the replacement is to be finished' : begun?.authority ? 'the interrupted replacement is past it' : 'the authority is not replaced'}. Nothing was changed.`,
+    message: `There is no point to pause at: ${order.finish ? 'the replacement is to be finished' : begun?.authority ? 'the interrupted replacement is past it' : 'the CA is not replaced'}. Nothing was changed.`,
     nextStep: 'Replace the certificates without the pause.',
   });
 }
@@ -154,7 +154,7 @@ function rounds(order: Order, { hasKey }: KeysCondition, progress: Progress): Cl
   };
   const second = {
     ...first,
-    title: 'Replace the authority after a renewal',
+    title: 'Replace the CA after a renewal',
     applies: () => progress.ending === 'renewed',
   };
   return [first, ...(wanted.authority ? [second] : []), connectAsClient(progress), awaitQuorum(progress)];
@@ -169,8 +169,8 @@ const refuseMinority = (hosts: Recipients): ClusterStep => ({
     const away = listed([...hosts.leftOut.keys()].map(({ host }) => host.name));
     throw new FailureError({
       kind: 'noMajority',
-      message: `A new authority needs a majority of the hosts of ${cluster.name}. Not reached: ${away}. Nothing was changed.`,
-      nextStep: 'Make the hosts reachable again. Until then, the certificates can be renewed without a new authority.',
+      message: `A new CA needs a majority of the hosts of ${cluster.name}. Not reached: ${away}. Nothing was changed.`,
+      nextStep: 'Make the hosts reachable again. Until then, the certificates can be renewed without a new CA.',
       remedies: [{ kind: 'rotateCertificates', cluster: cluster.name }],
     });
   },
@@ -195,7 +195,7 @@ const fetchNodeKeys = (hosts: Recipients): ClusterStep => ({
 });
 
 const addOwnAuthority = ({ all }: Recipients): ClusterStep => ({
-  title: 'Create an authority in place of the lost one',
+  title: 'Create a CA in place of the lost one',
   risk: 'changesHost',
   async run({ parts, cluster }) {
     const keys = parts.keysOf(cluster.clusterId);

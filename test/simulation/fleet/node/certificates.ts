@@ -93,7 +93,7 @@ export function readCertificates({ files, config, at }: Installed, before?: Cert
   for (const { cert, key } of [peer, client ?? peer])
     if (!hasKey(cert, key)) throw new CertificateError(`a key of ${config.nodeId} is not that of its certificate`);
   if (before && endOf(peer.cert, peer.ca) === null)
-    throw new CertificateError(`no authority in ${at(ca)} has signed ${at(peerCert)}`);
+    throw new CertificateError(`no CA in ${at(ca)} has signed ${at(peerCert)}`);
   const trust = trustText === '' ? NO_TRUST : nodeTrustSchema.parse(JSON.parse(trustText));
   const ends = [peer, client ?? peer].map(
     (one) => endOf(one.cert, one.ca) ?? parsed(one.cert)[0]?.validToDate.getTime() ?? 0,

@@ -19,7 +19,7 @@ export const catchUp: Cause = {
           inChart(episode, nodeSeries(facts.nodes, 'appliedUpTo'), `${node.name} was behind the others.`),
           ...during(fetched, episode).map((event) => inJournal(event, node, `${node.name} ${event.text}.`)),
         ],
-        advice: advice(`Wait until ${node.name} is level before you stop another node.`, { kind: 'showStatus' }),
+        advice: advice(`Wait until ${node.name} is in sync before you stop another node.`, { kind: 'showStatus' }),
         symptomOf: ['slowDisk', 'cpuStarved', 'paused', 'linkCut', 'linkLossy', 'linkSlow'],
       }));
     }),

@@ -34,11 +34,11 @@ const ways: Readonly<Partial<Record<PathState, readonly [text: string, mend: (ho
   ],
   closed: ['were closed at once', () => advice('Find the client that holds too many connections.', runbook)],
   unanswered: [
-    'were made, but no call arrived',
+    'were made, but no request arrived',
     (host) => advice(`Look for a proxy or a filter in front of ${host}, and at its limit of open files.`, runbook),
   ],
   untrusted: [
-    'met a certificate of another authority or address',
+    'met a certificate of another CA or address',
     (host) => advice(`The plan shows which files on ${host} differ: apply it.`, { kind: 'showPlan' }),
   ],
 };

@@ -97,7 +97,7 @@ function load(facts: IndexedFacts, period: Period, { isByCount, isByBytes, usual
   const did = isByBytes ? `read ${formatBytes(sent)} a second` : 'sent costly reads';
   const example = worst && {
     ...endingAt(traffic.atUnixMs - worst.agoMs, worst.tookMs),
-    text: `One call of ${caller} moved ${formatBytes(bytesOf(worst))} and took ${duration(worst.tookMs)}.`,
+    text: `One request of ${caller} moved ${formatBytes(bytesOf(worst))} and took ${duration(worst.tookMs)}.`,
   };
   const waiting = highest(samples.flat(), ({ pendingRequests }) => pendingRequests) ?? 0;
   return {

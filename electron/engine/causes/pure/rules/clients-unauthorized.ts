@@ -13,7 +13,7 @@ const access = advice(
 const refusals: readonly Refusal[] = [
   {
     call: 'unauthenticated',
-    why: 'authentication is on, and the calls had no valid user',
+    why: 'authentication is on, and the requests had no valid user',
     advice: advice('Give the client a user, or switch authentication off (etcdctl auth disable, as root).', runbook),
   },
   {
@@ -23,7 +23,7 @@ const refusals: readonly Refusal[] = [
   },
   {
     handshake: 'untrusted',
-    why: 'the certificate was of another authority',
+    why: 'the certificate was of another CA',
     advice: access,
     symptomOf: ['peerRefused'],
   },

@@ -69,7 +69,7 @@ test.for([
 });
 
 test.for([
-  ['certificate', 'of another authority'],
+  ['certificate', 'of another CA'],
   ['identity', 'another node or cluster answers'],
   ['data', 'its data is older'],
 ] as const)('a peer that is refused for its %s is no cut link', ([flaw, why]) => {

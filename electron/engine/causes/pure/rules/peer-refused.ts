@@ -33,7 +33,7 @@ const ways: readonly (readonly [LinkFlaw, why: string, mend: (node: NodeFacts) =
         runbook: 'certificates-expired',
       }),
   ],
-  ['certificate', 'its certificate is of another authority', putBack],
+  ['certificate', 'its certificate is of another CA', putBack],
 ];
 
 const refusedIn = ({ flaw, sender, receiver }: Flaw) => (flaw === 'refusedByPeer' ? receiver : sender);

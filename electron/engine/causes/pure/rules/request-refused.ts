@@ -25,7 +25,7 @@ const refusals: readonly Refusal[] = [
   },
   {
     call: 'internal',
-    why: 'the calls ended with an internal error',
+    why: 'the requests ended with an internal error',
     advice: advice("The nodes' logs have the error.", runbook),
     symptomOf: ['alarmActivated'],
   },
