@@ -130,12 +130,12 @@ export const kinds: readonly Kind[] = [
 
   // Chosen from daily operations, also without a look at the rules.
   ops('hypervisorPause', ['frozenHost@leader', 'frozenHost@follower'], [4]),
-  ops('powerAndPartition', ['powerCut@leader', 'noRoute@follower'], [4]),
+  ops('powerAndPartition', ['powerCut@leader', 'noRoute@follower', 'otherEnd@follower'], [4]),
   ops('firewallRollout', ['firewallRollout'], [4]),
   ops('storageStall', ['hangingDisk', 'hangingDisk', 'hangingDisk'], [4]),
   ops('hangDuringPatching', ['hangingDisk@leader', 'stop@follower'], [4]),
-  ops('routeAndPause', ['sigstop@leader', 'noRoute@follower'], [4]),
-  ops('mtuDuringPatching', ['mtu@follower', 'stop@follower'], [4]),
+  ops('routeAndPause', ['sigstop@leader', 'noRoute@follower', 'otherEnd@follower'], [4]),
+  ops('mtuDuringPatching', ['mtu@follower', 'stop@follower', 'otherEndOfMtu@leader'], [4]),
   ops('diskAndKey', ['diskErrors@leader', 'keyUnreadable@follower'], [4]),
   ops('configAndCable', ['configCutShort@follower', 'cable@follower'], [4]),
   ops('clientsWithMinority', ['clientPort@leader', 'clientPort@follower', 'partition@follower'], [4]),

@@ -30,6 +30,7 @@ export const linkTroubles = {
   },
   /** Neither end of one cut link is more at fault than the other, so the diagnosis has to name the leader too. */
   otherEnd: { cause: 'linkCut', make: () => Promise.resolve(healsItself) },
+  otherEndOfMtu: { cause: 'largePacketsLost', make: () => Promise.resolve(healsItself) },
   /** Changed bytes got past TCP's checksum and hung ZooKeeper: https://www.pagerduty.com/blog/the-discovery-of-apache-zookeepers-poison-packet/ */
   corruptPackets: {
     cause: 'packetsCorrupted',
