@@ -181,7 +181,7 @@ export const warnings = {
   unstable: {
     rule: ({ recurring = [] }) => recurring.map((title) => quoted(`${title}.`)),
     health: 'warn',
-    says: ['has a trouble that keeps coming back', 'had a trouble that kept coming back'],
+    says: ['has a recurring problem', 'had a recurring problem'],
     advice: () => 'See the incident for its cause.',
   },
   noMargin: {

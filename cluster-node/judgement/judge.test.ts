@@ -122,11 +122,7 @@ const examples: Record<ConditionName, [Node[], string, Partial<Evidence>?]> = {
     'warn Some clients are refused.',
   ],
   faultInjected: [[{}], 'warn Fine, but the cluster has an injected fault.', { faults: ['delay'] }],
-  unstable: [
-    [{}],
-    'warn Fine, but the cluster has a trouble that keeps coming back.',
-    { recurring: ['It had no quorum'] },
-  ],
+  unstable: [[{}], 'warn Fine, but the cluster has a recurring problem.', { recurring: ['It had no quorum'] }],
   noMargin: [third('unrecorded'), 'warn Fine, but the cluster tolerates no further failure.'],
   votersMissing: [third('awaited'), 'warn Fine, but the cluster lacks a node.'],
   formerMembersRun: [

@@ -187,7 +187,7 @@ const table: [string, Example, string, string, string][] = [
     { voters: 5, change: { 1: lost, 4: stray, 5: minority } },
     'unknown',
     'The state is unknown: this console sees too few nodes.',
-    'Only 2 of 5 nodes work, writes need 3. node-1 is not reporting: state unknown. node-4 does not follow the leader. node-5 is cut off from the quorum.',
+    'This console sees 2 of 5 nodes work, writes need 3. node-1 is not reporting: state unknown. node-4 does not follow the leader. node-5 is cut off from the quorum.',
   ],
   [
     'the others are no members yet',

@@ -10,6 +10,7 @@ import { quorumConnected } from './links.ts';
 import { hasLostMajority, isMissing } from './lost-quorum.ts';
 import { holdingFaults, isObstacle } from './observed-cluster.ts';
 import { reasonOfError } from './system-errors.ts';
+import { verdictOf } from './verdict.ts';
 
 export function describeQuorum(status: ClusterStatus): string[] {
   const { members, hosts, voters, evidence: nodes, consoleProbes: consolePaths = [] } = status;
@@ -31,6 +32,8 @@ function margin(status: ClusterStatus): string {
   const spare = working.length - quorumSize;
   const need = `writes need ${quorumSize}`;
   const nodes = `of ${voters.length} ${voters.length === 1 ? 'node' : 'nodes'}`;
+  if (verdictOf(status).situation.quorum.hasQuorum === null)
+    return `This console sees ${working.length} ${nodes} work, ${need}.`;
   if (working.length === 0) return `None ${nodes} works, ${need}.`;
   const verb = working.length === 1 ? 'works' : 'work';
   const voting = members.filter((member) => member.standing === 'voter' && votes(member));
