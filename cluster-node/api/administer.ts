@@ -14,7 +14,7 @@ export async function administer(port: NodePort, change: AdminChange, { caller, 
   // An entry that cannot be decoded would stop every node, and protobuf lets any number pass for an enum.
   if (!adminChangeSchema.safeParse(change).success) fail(authErrors.invalidManagement);
   if (Buffer.byteLength(JSON.stringify(change)) > DEFAULT_REQUEST_BYTES) fail(etcdErrors.requestTooLarge);
-  await port.readBarrier(timeoutMs).catch(explain);
+  await port.readBarrier(timeoutMs, caller).catch(explain);
   caller.require(rootOnly);
   if (!port.machine.admin.isUsed) {
     // A request that changes nothing stays out of the log, so that the cluster keeps its older formats.
@@ -22,7 +22,8 @@ export async function administer(port: NodePort, change: AdminChange, { caller, 
     if (outcome !== true) return outcome && fail(outcome);
     refuseWhileUpgrading(port, 'administration');
   }
-  const result = await port.propose({ kind: 'admin', request: change }, timeoutMs, caller.user()).catch(explain);
+  const by = { user: caller.user(), isPatient: caller.isPatient };
+  const result = await port.propose({ kind: 'admin', request: change }, timeoutMs, by).catch(explain);
   if (result.kind === 'error') fail(result.error);
   if (result.kind !== 'admin') throw new Error(`${change.verb} was answered with the result of a ${result.kind}`);
   return result.response.hasChanged;

@@ -29,8 +29,8 @@ export function authMethods(port: NodePort, tokens: Tokens): [string, UnaryMetho
 function login(port: NodePort, tokens: Tokens): UnaryMethod {
   const headers = new Headers(port);
   const codecs = { request: pb.AuthenticateRequest, response: pb.AuthenticateResponse };
-  return unary(codecs, async ({ name, password }, { timeoutMs }) => {
-    await port.readBarrier(timeoutMs).catch(explain);
+  return unary(codecs, async ({ name, password }, { timeoutMs, caller }) => {
+    await port.readBarrier(timeoutMs, caller).catch(explain);
     const { auth } = port.machine.admin;
     if (!auth.isEnabled) fail(etcdErrors.authNotEnabled);
     const hash = name === CONSOLE_USER ? undefined : auth.users.get(name)?.passwordHash;
@@ -90,7 +90,7 @@ async function hashOf(
   call: Call,
 ): Promise<string> {
   // Hashing is expensive, so a caller who would be refused is refused first.
-  await port.readBarrier(call.timeoutMs).catch(explain);
+  await port.readBarrier(call.timeoutMs, call.caller).catch(explain);
   call.caller.require(rootOnly);
   if (Buffer.byteLength(password) > MAX_PASSWORD_BYTES) fail(authErrors.passwordTooLong);
   if (password !== '' || hashedPassword === '') return port.passwords.hash(password).catch(explain);
@@ -103,7 +103,7 @@ function queries(port: NodePort): Record<string, UnaryMethod> {
   const query =
     <Request, Fields>(answer: (auth: AuthStore, caller: Caller, request: Request) => Fields) =>
     async (request: Request, { caller, timeoutMs }: Call) => {
-      await port.readBarrier(timeoutMs).catch(explain);
+      await port.readBarrier(timeoutMs, caller).catch(explain);
       return { header: headers.now(), ...answer(port.machine.admin.auth, caller, request) };
     };
   return {

@@ -4,6 +4,7 @@
  */
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
+import { IMPATIENT_HEADER, PROBE_HEADER } from '../contract/client-calls.ts';
 import { CONSOLE_USER } from '../contract/console-user.ts';
 import { lastCommonName } from '../contract/trust.ts';
 import type { Need } from '../machine/admin/rights.ts';
@@ -27,12 +28,19 @@ export type CallerOf = (headers: RequestHeaders) => Caller;
 export function callersOn(socket: Socket, node: Omit<Connection, 'commonName'>): CallerOf {
   let commonName: string | undefined;
   const connection = { ...node, commonName: () => (commonName ??= commonNameOf(socket)) };
-  const withoutToken = new Caller(connection, null);
+  const usual = new Caller(connection, null, true);
   return (headers) => {
     const token = headers.get('token') ?? headers.get('authorization');
+    const isPatient = !needsLeader(headers) && !headers.has(IMPATIENT_HEADER) && !headers.has(PROBE_HEADER);
+    if (!token && isPatient) return usual;
     // Some clients send the header twice. As in etcd, the first counts.
-    return token ? new Caller(connection, token.replace(/^Bearer |,.*/g, '')) : withoutToken;
+    return new Caller(connection, token ? token.replace(/^Bearer |,.*/g, '') : null, isPatient);
   };
+}
+
+/** A client may ask to be told when there is no leader (clientv3.WithRequireLeader). */
+export function needsLeader(headers: RequestHeaders): boolean {
+  return headers.get('hasleader') === 'true';
 }
 
 /** Empty: the client has no certificate, or it has no common name. */
@@ -42,12 +50,15 @@ export function commonNameOf(socket: Socket): string {
 }
 
 export class Caller {
+  /** See Requester. */
+  readonly isPatient: boolean;
   readonly #connection: Connection;
   readonly #token: string | null;
   /** Kept, so that the token of an open stream does not expire. */
   #login: Login | null = null;
 
-  constructor(connection: Connection, token: string | null) {
+  constructor(connection: Connection, token: string | null, isPatient: boolean) {
+    this.isPatient = isPatient;
     this.#connection = connection;
     this.#token = token;
   }

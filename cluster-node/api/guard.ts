@@ -43,12 +43,14 @@ const MESSAGE_BYTES = 256;
 type Methods = Pick<GrpcService, 'methods' | 'streams' | 'conversations'>;
 
 export function guarded(port: NodePort, { methods, streams, conversations }: Methods): Methods {
-  const catchUp = (timeoutMs: number) => port.readBarrier(Math.min(timeoutMs, CATCH_UP_MS)).catch(explain);
+  const catchUp = (caller: Caller, timeoutMs: number) =>
+    port.readBarrier(Math.min(timeoutMs, CATCH_UP_MS), caller).catch(explain);
   /** What a call must wait for; null: nothing. */
   const before = (caller: Caller, timeoutMs: number, isServing: boolean): Promise<void> | null => {
     const admission = isServing ? port.admission() : null;
-    if (admission !== null) return admission.then(() => (caller.isAhead ? catchUp(timeoutMs) : undefined), explain);
-    return caller.isAhead ? catchUp(timeoutMs) : null;
+    if (admission !== null)
+      return admission.then(() => (caller.isAhead ? catchUp(caller, timeoutMs) : undefined), explain);
+    return caller.isAhead ? catchUp(caller, timeoutMs) : null;
   };
   return {
     methods: wrap(methods, (method, { needsRoot, isServing }): UnaryMethod => {

@@ -66,7 +66,7 @@ export function kvMethods(port: NodePort, { maxTxnOps, maxRequestBytes }: Reques
       const answer = makeAnswer();
       return answer instanceof Promise ? answer.then(observed) : observed(answer);
     };
-    return serializable ? answerNow() : port.readBarrier(call.timeoutMs).then(answerNow, explain);
+    return serializable ? answerNow() : port.readBarrier(call.timeoutMs, call.caller).then(answerNow, explain);
   }
 
   const range: UnaryMethod = (bytes, call) => {

@@ -6,12 +6,12 @@
  * stay until it expires, so that nobody gets a lock while the holder may still count on it.
  */
 import type { LeaseRenewals as Renewed } from '../machine/machine.ts';
-import type { NodePort } from './port.ts';
+import type { NodePort, Requester } from './port.ts';
 
 /** How long renewals wait for a proposal before them that is not answered. */
 const PATIENCE_MS = 100;
 const LEASES_AT_ONCE = 10_000;
-const PROPOSAL_MS = 5000;
+const PROPOSAL_MS = 7000;
 
 export interface Renewal {
   /** The lease's remaining time; null: it does not exist, or is left to expire. */
@@ -27,12 +27,14 @@ interface Batch {
 
 export class LeaseRenewals {
   readonly #port: NodePort;
+  readonly #by: Requester;
   /** Not proposed yet. */
   #next: Batch | null = null;
   /** The proposal that `#next` waits for. */
   #awaited: Batch | null = null;
 
-  constructor(port: NodePort) {
+  constructor(port: NodePort, by: Requester = { isPatient: true }) {
+    this.#by = by;
     this.#port = port;
   }
 
@@ -41,7 +43,7 @@ export class LeaseRenewals {
     const port = this.#port;
     if (port.takenBackTo > 0 && this.#originOf(id) !== 'since') {
       // This node may lag: it may lack the restored state, or a new lease with the same id.
-      await port.readBarrier(PROPOSAL_MS);
+      await port.readBarrier(PROPOSAL_MS, this.#by);
       if (this.#originOf(id) === 'restored') return { seconds: null, revision: BigInt(port.machine.revision) };
     }
     if ((this.#next?.ids.size ?? 0) >= LEASES_AT_ONCE) this.#propose();
@@ -63,7 +65,7 @@ export class LeaseRenewals {
     const ids = new Map<bigint, number>();
     const { promise: isDue, resolve: begin } = Promise.withResolvers<void>();
     const outcome = isDue.then(async () => {
-      const result = await this.#port.propose({ kind: 'leaseRenew', request: [...ids.keys()] }, PROPOSAL_MS);
+      const result = await this.#port.propose({ kind: 'leaseRenew', request: [...ids.keys()] }, PROPOSAL_MS, this.#by);
       if (result.kind !== 'leaseRenew') throw new Error(`renewals were answered with the result of a ${result.kind}`);
       return result.response;
     });

@@ -50,7 +50,7 @@ export function leaseMethods(port: NodePort): [string, UnaryMethod][] {
     { ID, keys }: pb.LeaseTimeToLiveRequest,
     call: Call,
   ): Promise<pb.LeaseTimeToLiveResponse> => {
-    await port.readBarrier(call.timeoutMs).catch(explain);
+    await port.readBarrier(call.timeoutMs, call.caller).catch(explain);
     await settled(port, call.timeoutMs);
     const { leases } = port.machine;
     call.caller.require((rights) => !keys || rights.mayReadLease(ID));
@@ -64,7 +64,7 @@ export function leaseMethods(port: NodePort): [string, UnaryMethod][] {
   };
 
   const list = async (call: Call): Promise<pb.LeaseLeasesResponse> => {
-    await port.readBarrier(call.timeoutMs).catch(explain);
+    await port.readBarrier(call.timeoutMs, call.caller).catch(explain);
     await settled(port, call.timeoutMs);
     const { leases } = port.machine;
     call.caller.require((rights) => [...leases.all()].every(({ id }) => rights.mayReadLease(id)));
@@ -99,8 +99,11 @@ function randomId(): bigint {
 
 export function keepAliveMethods(port: NodePort): [string, ConversationMethod][] {
   const headers = new Headers(port);
-  const renewals = new LeaseRenewals(port);
-  return [['/etcdserverpb.Lease/LeaseKeepAlive', (speaker) => new KeepAliveStream({ speaker, headers, renewals })]];
+  const patient = new LeaseRenewals(port);
+  const impatient = new LeaseRenewals(port, { isPatient: false });
+  const keepAlive: ConversationMethod = (speaker) =>
+    new KeepAliveStream({ speaker, headers, renewals: speaker.caller.isPatient ? patient : impatient });
+  return [['/etcdserverpb.Lease/LeaseKeepAlive', keepAlive]];
 }
 
 interface KeepAliveParts {

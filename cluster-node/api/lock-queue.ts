@@ -30,13 +30,15 @@ export interface Waiter {
 /** Acts for one call, with its caller's permissions. */
 export class LockQueue {
   readonly #port: NodePort;
+  readonly #isPatient: boolean;
   readonly #user: string | undefined;
   readonly #mostBytes: number;
 
   /** Throws GrpcError for an invalid token. */
-  constructor(port: NodePort, caller: Pick<Caller, 'user'>, maxRequestBytes = DEFAULT_REQUEST_BYTES) {
+  constructor(port: NodePort, caller: Pick<Caller, 'user' | 'isPatient'>, maxRequestBytes = DEFAULT_REQUEST_BYTES) {
     this.#port = port;
     this.#user = caller.user();
+    this.#isPatient = caller.isPatient;
     // Nodes of every release must be able to execute a lock or an election.
     this.#mostBytes = Math.min(maxRequestBytes, DEFAULT_REQUEST_BYTES);
   }
@@ -96,7 +98,7 @@ export class LockQueue {
 
   /** Resolves once this node has applied all that was acknowledged before. Throws GrpcError. */
   catchUp(): Promise<void> {
-    return this.#port.readBarrier(PROPOSAL_MS).catch(explain);
+    return this.#port.readBarrier(PROPOSAL_MS, { isPatient: this.#isPatient }).catch(explain);
   }
 
   /** The holder's key, according to this node's state; null: there is none. */
@@ -143,7 +145,7 @@ export class LockQueue {
   }
 
   #propose(operation: Operation) {
-    const caller = { user: () => this.#user };
+    const caller = { user: () => this.#user, isPatient: this.#isPatient };
     return proposePermitted(this.#port, operation, { caller, timeoutMs: PROPOSAL_MS });
   }
 

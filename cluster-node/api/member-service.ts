@@ -23,15 +23,15 @@ export function memberMethods(port: NodePort, clientScheme: 'http' | 'https'): [
     header: headers.now(),
     members: members.map((member) => etcdMember(member, clientScheme)),
   });
-  const list = async ({ linearizable }: pb.MemberListRequest, { timeoutMs }: Call) => {
-    if (linearizable) await port.readBarrier(timeoutMs).catch(explain);
+  const list = async ({ linearizable }: pb.MemberListRequest, { timeoutMs, caller }: Call) => {
+    if (linearizable) await port.readBarrier(timeoutMs, caller).catch(explain);
     return listOf(port.members);
   };
   /** Checks a request against the newest members and permissions. */
   const changing =
     <Request>(act: (port: NodePort, request: Request, call: Call) => Promise<readonly Member[]>) =>
     async (request: Request, call: Call) => {
-      await port.readBarrier(call.timeoutMs).catch(explain);
+      await port.readBarrier(call.timeoutMs, call.caller).catch(explain);
       call.caller.require(rootOnly);
       return listOf(await act(port, request, call));
     };

@@ -3,6 +3,7 @@
  * another node.
  */
 import { etcdErrors } from '../machine/errors.ts';
+import { needsLeader } from './caller.ts';
 import type { Speaker } from './grpc-conversation.ts';
 import { GrpcError } from './grpc-frame.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
@@ -36,9 +37,4 @@ export class OpenConversations {
     const { code, message } = etcdErrors.stopped;
     for (const speaker of this.#needsLeader.keys()) speaker.fail(new GrpcError(code, message));
   }
-}
-
-/** A client may ask to be told when there is no leader (clientv3.WithRequireLeader). */
-export function needsLeader(headers: RequestHeaders): boolean {
-  return headers.get('hasleader') === 'true';
 }

@@ -43,6 +43,13 @@ export interface Passwords {
   matches(password: string, hash: string): Promise<boolean>;
 }
 
+/** On whose behalf the node writes or reads. It is left out for the node's own requests. */
+export interface Requester {
+  readonly user?: string | undefined;
+  /** It waits for a leader until its timeout. Others are refused after four election timeouts without one. */
+  readonly isPatient: boolean;
+}
+
 export interface NodePort {
   readonly clusterId: string;
   /** From 1; see contract/generation.ts. */
@@ -82,9 +89,9 @@ export interface NodePort {
    * leader changes meanwhile. Rejects with NodeUnavailableError. This and the following calls may exceed their timeout
    * by 100 ms or one tick of the node (a fifth of a heartbeat).
    */
-  propose(operation: Operation, timeoutMs: number, user?: string): Promise<OperationResult>;
+  propose(operation: Operation, timeoutMs: number, by?: Requester): Promise<OperationResult>;
   /** Resolves when this node's machine has applied everything that was acknowledged anywhere before the call. */
-  readBarrier(timeoutMs: number): Promise<void>;
+  readBarrier(timeoutMs: number, by?: Pick<Requester, 'isPatient'>): Promise<void>;
   status(): {
     readonly believedLeader: MemberSlot;
     readonly decidedUpTo: Slot;

@@ -13,12 +13,13 @@ import type { NodePort } from './port.ts';
 export function proposePermitted(
   port: NodePort,
   operation: Operation,
-  { caller, timeoutMs }: { caller: Pick<Caller, 'user'>; timeoutMs: number },
+  { caller, timeoutMs }: { caller: Pick<Caller, 'user' | 'isPatient'>; timeoutMs: number },
 ): Promise<OperationResult> {
   const propose = (user: string | undefined): Promise<OperationResult> => {
-    if (operation.kind !== 'txn') return port.propose(operation, timeoutMs, user);
+    const by = { user, isPatient: caller.isPatient };
+    if (operation.kind !== 'txn') return port.propose(operation, timeoutMs, by);
     const afterCheck = (refusal: EtcdError | null): Promise<OperationResult> =>
-      refusal ? Promise.resolve({ kind: 'error', error: refusal }) : port.propose(operation, timeoutMs, user);
+      refusal ? Promise.resolve({ kind: 'error', error: refusal }) : port.propose(operation, timeoutMs, by);
     const checked = runSteps(port.machine.checkWork(operation.request));
     return checked instanceof Promise ? checked.then(afterCheck) : afterCheck(checked);
   };
@@ -26,7 +27,7 @@ export function proposePermitted(
   // A compaction without a user passes as the leader's own, so this node must be sure that there are no users.
   const isDoubtful = user === undefined ? operation.kind === 'compact' : denialOf(port, operation, user) !== null;
   if (!isDoubtful) return propose(user);
-  return port.readBarrier(timeoutMs).then(() => {
+  return port.readBarrier(timeoutMs, caller).then(() => {
     const known = caller.user();
     const error = denialOf(port, operation, known ?? '');
     return error ? { kind: 'error', error } : propose(known);

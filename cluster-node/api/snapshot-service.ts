@@ -9,6 +9,7 @@ import * as pb from '../contract/etcd/rpc.ts';
 import { ETCD_SNAPSHOT, KNOWN_SNAPSHOT, OWN_SNAPSHOT } from '../contract/snapshot-preamble.ts';
 import { exportDatabase } from '../etcd-database/export.ts';
 import { etcdErrors } from '../machine/errors.ts';
+import type { Caller } from './caller.ts';
 import { explain, fail, Headers } from './calls.ts';
 import type { AnswerSource, StreamingMethod } from './grpc-stream.ts';
 import type { NodePort, SnapshotSource } from './port.ts';
@@ -36,11 +37,11 @@ export function snapshotMethods(port: NodePort): [string, StreamingMethod][] {
       throw error;
     }
   };
-  const acknowledged = () => port.readBarrier(READ_BARRIER_MS).catch(explain);
+  const acknowledged = (caller: Caller) => () => port.readBarrier(READ_BARRIER_MS, caller).catch(explain);
   const own = () => port.snapshot();
   return [
-    [ETCD_SNAPSHOT, () => send(acknowledged, () => databaseOf(port))],
-    [OWN_SNAPSHOT, () => send(acknowledged, own)],
+    [ETCD_SNAPSHOT, (_, caller) => send(acknowledged(caller), () => databaseOf(port))],
+    [OWN_SNAPSHOT, (_, caller) => send(acknowledged(caller), own)],
     // For a cluster that has lost its majority permanently.
     [KNOWN_SNAPSHOT, () => send(() => Promise.resolve(), own)],
   ];

@@ -8,6 +8,12 @@ import { CONSOLE_USER } from './console-user.ts';
 /** A call for the list of members with this header is a probe. */
 export const PROBE_HEADER = 'synod-probe';
 
+/**
+ * A request with this header waits out an ordinary election, but is refused after four election timeouts without a leader.
+ * etcd's `hasleader` would make it fail in every election.
+ */
+export const IMPATIENT_HEADER = 'synod-impatient';
+
 /** How a call can end. `isFailure`: the client was not served. `text` follows a number: "3 timed out". */
 export const callOutcomes = {
   ok: { isFailure: false, text: 'ok' },

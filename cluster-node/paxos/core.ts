@@ -186,7 +186,7 @@ export class PaxosCore {
       case 'link':
         return this.#onLink(input.member, input.up);
       case 'propose':
-        return this.#requests.add(input.request, input.value);
+        return this.#requests.add(input.request, input.value, input.waitMs);
       case 'abandon':
         this.#requests.abandon(input.request);
         return this.#reads.abandon(input.request);

@@ -73,9 +73,9 @@ export type Input =
   /**
    * A client request received by this node. It is proposed here or forwarded, and retried under a new leader until it
    * is decided. No two requests may have the same value bytes (commands carry their request id): the core recognizes a
-   * decided request by its bytes.
+   * decided request by its bytes. Without a leader it is refused after four election timeouts, or `waitMs` if that is longer.
    */
-  | { readonly kind: 'propose'; readonly request: RequestId; readonly value: Uint8Array }
+  | { readonly kind: 'propose'; readonly request: RequestId; readonly value: Uint8Array; readonly waitMs?: number }
   /** The origin gave up waiting (client gone or timed out): stop retrying. The value may still be chosen. */
   | { readonly kind: 'abandon'; readonly request: RequestId }
   | { readonly kind: 'read'; readonly request: RequestId }

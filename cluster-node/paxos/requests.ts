@@ -30,6 +30,8 @@ interface Pending {
   readonly digest: number;
   /** Since when it has had no route to a leader. */
   stuckSinceMs: number;
+  /** Until then it is not refused for lack of a leader. */
+  readonly waitsUntilMs: number;
   /** How many times it may have reached a leader. */
   attempts: number;
   retryAtMs: number;
@@ -66,7 +68,7 @@ export class ClientRequests {
   }
 
   /** Throws RangeError when the value would be taken for a configuration: those come by `reconfigure` alone. */
-  add(request: RequestId, value: Uint8Array): void {
+  add(request: RequestId, value: Uint8Array, waitMs = 0): void {
     if (isConfigurationValue(value)) throw new RangeError('a client request must not be a configuration');
     const { out, options } = this.#parts;
     const isFull = this.#bytes >= (options.maxUndecidedBytes ?? DEFAULT_UNDECIDED_BYTES);
@@ -80,6 +82,7 @@ export class ClientRequests {
       value,
       digest,
       stuckSinceMs: out.nowMs,
+      waitsUntilMs: out.nowMs + waitMs,
       attempts: 0,
       retryAtMs: 0,
       obstacle: 'noLeader',
@@ -143,6 +146,7 @@ export class ClientRequests {
       if (out.nowMs >= pending.retryAtMs) this.#dispatch(pending);
       if (hasWay && pending.retryAtMs === Number.POSITIVE_INFINITY) pending.stuckSinceMs = out.nowMs;
       if (pending.attempts > 0 || pending.stuckSinceMs > giveBackBeforeMs) continue;
+      if (pending.obstacle === 'noLeader' && out.nowMs < pending.waitsUntilMs) continue;
       this.#remove(pending);
       out.emit({ kind: 'refuse', request: pending.request, reason: pending.obstacle });
     }

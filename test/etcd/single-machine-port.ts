@@ -1,6 +1,6 @@
 /** A node of its own for tests of the API: one machine, every proposal decided at once. */
 import { compare, hash } from 'bcryptjs';
-import type { NodePort, NodeUnavailableError } from '../../cluster-node/api/port.ts';
+import type { NodePort, NodeUnavailableError, Requester } from '../../cluster-node/api/port.ts';
 import { firstConfiguration } from '../../cluster-node/contract/configuration.ts';
 import { OWN_RELEASE, type PeerRelease } from '../../cluster-node/contract/peer-release.ts';
 import { encodeCommand, type Operation } from '../../cluster-node/machine/command.ts';
@@ -66,10 +66,10 @@ export class SingleMachinePort implements NodePort {
     return member === self.memberSlot ? OWN_RELEASE : this.peerRelease;
   }
 
-  propose(operation: Operation, _timeoutMs?: number, user?: string): Promise<OperationResult> {
+  propose(operation: Operation, _timeoutMs?: number, by?: Requester): Promise<OperationResult> {
     if (this.failure) return Promise.reject(this.failure);
     const slot = this.machine.appliedUpTo + 1;
-    const envelope = { request: { origin: 1, boot: 7, sequence: slot }, acknowledgedBelow: slot, user };
+    const envelope = { request: { origin: 1, boot: 7, sequence: slot }, acknowledgedBelow: slot, user: by?.user };
     const applied = this.machine.apply(slot, encodeCommand(envelope, operation));
     if (!applied) throw new Error('a fresh command was not applied');
     this.watches.onApplied();

@@ -22,7 +22,7 @@ export function inspectionMethods(port: NodePort): [string, UnaryMethod][] {
     const answer: UnaryMethod = async (bytes, call) => {
       const request = decodeRequest({ decode }, bytes);
       const untilMs = performance.now() + call.timeoutMs;
-      if (!request.serializable) await port.readBarrier(call.timeoutMs).catch(explain);
+      if (!request.serializable) await port.readBarrier(call.timeoutMs, call.caller).catch(explain);
       const work = answerTo(port, request);
       const encoded = Buffer.from(JSON.stringify(Symbol.iterator in work ? await inTurns(work, port, untilMs) : work));
       if (!call.keepAnswer(encoded.length)) throw tooManyRequests();

@@ -1,5 +1,5 @@
 /** The node as the client API (api/) sees it. Requests wait here until they are answered. */
-import { type NodePort, NodeUnavailableError, type SnapshotSource } from '../../api/port.ts';
+import { type NodePort, NodeUnavailableError, type Requester, type SnapshotSource } from '../../api/port.ts';
 import type { Ballot, MemberSlot, Slot } from '../../contract/ballot.ts';
 import type { ConfigurationChange, Member } from '../../contract/configuration.ts';
 import type { MemberAddress, NodeConfig } from '../../contract/node-config.ts';
@@ -36,6 +36,8 @@ import { mayProposeOwn } from './own-proposals.ts';
 
 /** Maximum number of client requests that may wait at this node; further ones are told to try later. */
 const MAX_PENDING_CALLS = 20_000;
+/** The wait for a leader ends this long before the deadline, so that the client learns that nothing has happened. */
+const TIME_TO_ANSWER_MS = 250;
 
 export const activatedAlarm = {
   kind: 'activated',
@@ -189,7 +191,7 @@ export class ClientPort implements NodePort {
     return this.#parts.gate.admission();
   }
 
-  propose(operation: Operation, timeoutMs: number, user?: string): Promise<OperationResult> {
+  propose(operation: Operation, timeoutMs: number, by?: Requester): Promise<OperationResult> {
     const { pending, loop, meters } = this.#parts;
     const refusal = this.#refusal() ?? this.#refusalOfChange(operation);
     if (refusal) {
@@ -198,16 +200,16 @@ export class ClientPort implements NodePort {
     }
     const { sequence, acknowledgedBelow } = pending.next();
     const request = this.requestId(sequence);
-    const value = encodeCommand({ request, acknowledgedBelow, user }, operation);
+    const value = encodeCommand({ request, acknowledgedBelow, user: by?.user }, operation);
     meters.tally.counts.requestBytes += value.length;
     const result = pending.proposal(sequence, timeoutMs);
-    loop.submit({ kind: 'propose', request, value });
+    loop.submit({ kind: 'propose', request, value, waitMs: leaderWaitMs(timeoutMs, by) });
     return result;
   }
 
-  readBarrier(timeoutMs: number): Promise<void> {
+  readBarrier(timeoutMs: number, by?: Pick<Requester, 'isPatient'>): Promise<void> {
     const refusal = this.#refusal();
-    return refusal ? Promise.reject(refusal) : this.#parts.pending.read(timeoutMs);
+    return refusal ? Promise.reject(refusal) : this.#parts.pending.read(timeoutMs, leaderWaitMs(timeoutMs, by));
   }
 
   status() {
@@ -291,4 +293,8 @@ export class ClientPort implements NodePort {
     const isRefused = isTooMuch || (logDisk.isFull && loop.status().role === 'leader');
     return isRefused ? new NodeUnavailableError('noSpace', false) : null;
   }
+}
+
+function leaderWaitMs(timeoutMs: number, by: Pick<Requester, 'isPatient'> | undefined): number {
+  return by?.isPatient ? timeoutMs - TIME_TO_ANSWER_MS : 0;
 }

@@ -114,3 +114,16 @@ test("the node's own read does not count as a waiting client", async () => {
   await Promise.all([own, clients]);
   expect(pending.size).toBe(0);
 });
+
+test('reads that find no leader ask again together, each for as long as it wants to wait', async () => {
+  const outcomes = Promise.allSettled([pending.read(7000), pending.read(3000, 2750), pending.read(7000, 6750)]);
+  pending.readTaken();
+  pass(1200);
+  pending.refused(1, 'noLeader');
+  expect([pending.size, started.length]).toEqual([2, 2]);
+  pass(1550);
+  pending.readReady(started[1] ?? 0, 5);
+  pending.appliedUpTo(5);
+  const refused = { reason: { reason: 'noLeader' } };
+  expect(await outcomes).toMatchObject([refused, refused, { status: 'fulfilled' }]);
+});

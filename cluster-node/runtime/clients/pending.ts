@@ -42,6 +42,10 @@ interface Waiting<T> {
   readonly resolve: (value: T) => void;
   readonly reject: (error: Error) => void;
   readonly deadlineMs: number;
+  /** Until then a read is repeated when it finds no leader. */
+  readonly waitsUntilMs: number;
+  /** What a read is told at its deadline. */
+  readonly obstacle: 'timeout' | 'noLeader';
 }
 
 /** Waiting calls by sequence number. Sequence numbers only ascend. */
@@ -64,12 +68,24 @@ class WaitingCalls<T> {
     return this.#calls.has(sequence);
   }
 
-  add(sequence: number, deadlineMs: number): Promise<T> {
+  add(sequence: number, deadlineMs: number, waitsUntilMs = 0): Promise<T> {
     if (this.#calls.size === 0) this.#first = sequence;
     if (sequence < this.#first) throw new Error(`call ${sequence} comes after call ${this.#first}`);
     return new Promise<T>((resolve, reject) => {
-      this.#calls.set(sequence, { resolve, reject, deadlineMs });
+      this.#calls.set(sequence, { resolve, reject, deadlineMs, waitsUntilMs, obstacle: 'timeout' });
     });
+  }
+
+  /** The call has found no leader. Returns whether it goes on waiting for one. */
+  keepWaiting(sequence: number, nowMs: number): boolean {
+    const call = this.#calls.get(sequence);
+    if (call === undefined || nowMs >= call.waitsUntilMs) return false;
+    this.#calls.set(sequence, { ...call, deadlineMs: call.waitsUntilMs, obstacle: 'noLeader' });
+    return true;
+  }
+
+  obstacleOf(sequence: number): UnavailableReason {
+    return this.#calls.get(sequence)?.obstacle ?? 'timeout';
   }
 
   /** Has no effect on a call that has ended; nor has `reject`. */
@@ -148,10 +164,11 @@ export class PendingCalls {
   }
 
   /** One request to the leader serves every read that starts before the core takes it (`readTaken`). */
-  read(timeoutMs: number): Promise<void> {
+  read(timeoutMs: number, leaderWaitMs = 0): Promise<void> {
     const sequence = this.#nextSequence++;
-    this.#joinRead(sequence);
-    return this.#reads.add(sequence, this.#parts.nowMs() + timeoutMs);
+    const nowMs = this.#parts.nowMs();
+    this.#joinRead(sequence, sequence);
+    return this.#reads.add(sequence, nowMs + timeoutMs, nowMs + leaderWaitMs);
   }
 
   /** A read for the node itself, one at a time. It is not in `size`, where it would look like a client that waits. */
@@ -169,7 +186,8 @@ export class PendingCalls {
       this.#parts.onWriteFailed('timeout');
       this.#parts.abandon(sequence);
     }
-    for (const sequence of this.#reads.overdue(nowMs)) this.#reads.reject(sequence, 'timeout', false);
+    for (const sequence of this.#reads.overdue(nowMs))
+      this.#reads.reject(sequence, this.#reads.obstacleOf(sequence), false);
     for (const sequence of this.#sharedReads.overdue(nowMs)) {
       this.#takeReaders(sequence);
       this.#parts.abandon(sequence);
@@ -203,7 +221,11 @@ export class PendingCalls {
   refused(sequence: number, reason: 'busy' | 'noLeader'): void {
     if (this.#proposals.has(sequence)) this.#parts.onWriteFailed(reason);
     this.#proposals.reject(sequence, reason, false);
-    for (const reader of this.#takeReaders(sequence)) this.#reads.reject(reader, reason, false);
+    for (const reader of this.#takeReaders(sequence)) {
+      const isKept = reason === 'noLeader' && this.#reads.keepWaiting(reader, this.#parts.nowMs());
+      if (isKept) this.#joinRead(reader, this.#nextSequence++);
+      else this.#reads.reject(reader, reason, false);
+    }
   }
 
   /** Whether the operation was applied will never be known here. */
@@ -227,14 +249,15 @@ export class PendingCalls {
     for (const sequence of this.#sharedReads.keys()) this.#takeReaders(sequence);
   }
 
-  #joinRead(sequence: number): void {
+  /** `sequence` numbers the request to the leader, if a new one is needed. */
+  #joinRead(reader: number, sequence: number): void {
     const shared = this.#sharedRead === null ? undefined : this.#sharedReads.get(this.#sharedRead);
     if (shared !== undefined) {
-      shared.readers.push(sequence);
+      shared.readers.push(reader);
       return;
     }
     this.#sharedRead = sequence;
-    this.#sharedReads.set(sequence, { readers: [sequence], deadlineMs: this.#parts.nowMs() + READ_LIFE_MS });
+    this.#sharedReads.set(sequence, { readers: [reader], deadlineMs: this.#parts.nowMs() + READ_LIFE_MS });
     this.#parts.startRead(sequence);
   }
 

@@ -4,6 +4,7 @@
  * Any failure before the session is open is `notSent`.
  */
 import http2 from 'node:http2';
+import { IMPATIENT_HEADER } from '../../../cluster-node/contract/client-calls.ts';
 import { type EtcdCallError, errorOfStatus } from './call-error.ts';
 import { messagesIn } from './message-splitter.ts';
 import { type EtcdEndpoint, errorOn, type Opened, openSession, type Route } from './open-session.ts';
@@ -95,6 +96,7 @@ export class GrpcChannel {
       ':path': path,
       'content-type': 'application/grpc',
       te: 'trailers',
+      [IMPATIENT_HEADER]: '1',
       ...headers,
     });
   }

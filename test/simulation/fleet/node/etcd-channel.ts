@@ -155,7 +155,7 @@ function serviceOf({ parts: { port } }: NodeProcess, commonName: () => string): 
     streams: new Map(snapshotMethods(port)),
     conversations: new Map(),
   });
-  return { ...methods, caller: new Caller({ port, tokens: new Tokens(port, Date.now), commonName }, null) };
+  return { ...methods, caller: new Caller({ port, tokens: new Tokens(port, Date.now), commonName }, null, false) };
 }
 
 function unknownMethod(): never {
