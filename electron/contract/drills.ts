@@ -27,6 +27,16 @@ export const verdictWords: Record<DrillVerdict, string> = {
 
 export const holdsWord = (holds: boolean | null): string => (holds === null ? 'unknown' : holds ? 'yes' : 'NO');
 
+/** What was measured of a cluster. With its timeouts, they turn a limit such as "2 failovers" into a time. */
+export const latenciesSchema = z.object({
+  syncMs: z.number().nonnegative(),
+  /** Between nodes. */
+  roundTripMs: z.number().nonnegative(),
+  /** Between the console, where the clients run, and its farthest host. */
+  clientRoundTripMs: z.number().nonnegative(),
+});
+export type Latencies = z.infer<typeof latenciesSchema>;
+
 export const givenDrillSchema = z.object({
   text: z.string().max(MAX_DRILL_CHARACTERS),
   /** What messages call the file. */
@@ -34,6 +44,8 @@ export const givenDrillSchema = z.object({
   /** Targets, times and the load are drawn from it. */
   seed: z.number().int().min(0).max(MAX_SEED),
   clusterId: clusterIdSchema,
+  /** Those of a preview, so that its limits hold. Default: as they are now. */
+  latencies: latenciesSchema.optional(),
 });
 export type GivenDrill = z.infer<typeof givenDrillSchema>;
 
@@ -95,7 +107,10 @@ const drillPreviewSchema = z.object({
   name: z.string(),
   about: z.string(),
   steps: z.array(z.string()),
+  /** What each fault means for the quorum and for writes, up to the first that stops them. */
+  effects: z.array(z.object({ step: z.string(), text: z.string() })).optional(),
   expects: z.array(z.string()),
+  latencies: latenciesSchema.optional(),
   aborts: z.array(z.string()),
   /** Why it is refused. Empty: it may run. */
   refusals: z.array(z.string()),

@@ -13,8 +13,8 @@ import { Player } from './player.ts';
 
 const SETTLING_TIMEOUTS = 5;
 
-export function simulateDrill({ text, seed, model }: SimulatorRequest): Prediction {
-  const drill = parseDrill(text, 'the drill', model);
+export function simulateDrill({ text, seed, model, latencies }: SimulatorRequest): Prediction {
+  const drill = parseDrill(text, 'the drill', { ...model, ...latencies });
   const cluster = settledCluster(model, seed);
   const player = new Player(cluster, drill);
   const { log } = player.writers;

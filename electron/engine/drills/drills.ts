@@ -4,6 +4,7 @@ import type {
   DrillOrder,
   DrillPreview,
   GivenDrill,
+  Latencies,
   LiveDrill,
   Prediction,
   SimulationOrder,
@@ -22,9 +23,8 @@ import { prometheusUrl } from '../telemetry/history-answers.ts';
 import { Application } from './application/application.ts';
 import { type AskParts, ask } from './application/ask.ts';
 import type { Question } from './file/app-probes.ts';
-import { parseDrill } from './file/drill-file.ts';
+import { type Drill, parseDrill } from './file/drill-file.ts';
 import { judgeAll } from './file/expectations.ts';
-import type { Pace } from './file/pace.ts';
 import { previewOf } from './preview.ts';
 import { Probe, type ProbedNode } from './probe/probe.ts';
 import { probeCharts, writesChart } from './report/charts.ts';
@@ -79,9 +79,10 @@ export class Drills {
     setTimeout(() => this.#closed.abort(), PARTING_MS).unref();
   }
 
-  check({ clusterId, text, source, seed }: GivenDrill): DrillPreview {
+  check(given: GivenDrill): DrillPreview {
+    const { clusterId, seed, latencies = this.#measure(clusterId) } = given;
     const { nodes, store, operations } = this.#options;
-    const preview = previewOf(parseDrill(text, source, this.#paceOf(clusterId)), {
+    const preview = previewOf(this.#parse({ ...given, latencies }), {
       status: nodes.status(clusterId),
       seed,
       hosts: store.listHosts(),
@@ -92,15 +93,16 @@ export class Drills {
       },
     });
     const refusals = conflictRefusals(operations, { cluster: store.cluster(clusterId) });
-    return refusals.length > 0 ? { ...preview, refusals } : preview;
+    return { ...preview, latencies, ...(refusals.length > 0 && { refusals }) };
   }
 
   /** Also throws FailureError `notSimulated`. */
-  simulate({ text, source, seed, on }: SimulationOrder, signal?: AbortSignal): Promise<Prediction> {
+  simulate({ text, source, seed, on, latencies: given }: SimulationOrder, signal?: AbortSignal): Promise<Prediction> {
     const { nodes, store } = this.#options;
     parseDrill(text, source);
     const model = 'nodes' in on ? defaultModel(on.nodes) : modelOf(nodes.status(on.clusterId), store.listHosts());
-    return predict(this.#options.resources, { text, seed, model }, this.#orClosed(signal));
+    const latencies = 'nodes' in on ? undefined : (given ?? this.#measure(on.clusterId));
+    return predict(this.#options.resources, { text, seed, model, latencies }, this.#orClosed(signal));
   }
 
   /** Throws FailureError `notSimulated`. */
@@ -122,7 +124,7 @@ export class Drills {
     const spec = { kind: 'drillRun', title: `Drill ${preview.name}`, clusterId } as const;
     const operation = operations.begin(spec, async (run) => {
       await refuseWhileHeld(store.cluster(clusterId));
-      const running = this.#start(run.operationId, order, nodes);
+      const running = this.#start(run.operationId, { ...order, latencies: preview.latencies }, nodes);
       this.#running.set(run.operationId, running);
       return this.#carryOut(running, run).finally(() => {
         running.probe.close();
@@ -160,7 +162,7 @@ export class Drills {
 
   #start(operationId: string, order: DrillOrder, nodes: readonly ProbedNode[]): Running {
     const port = this.#port;
-    const drill = parseDrill(order.text, order.source, this.#paceOf(order.clusterId));
+    const drill = this.#parse(order);
     const watch = new ClusterWatch(port, order.clusterId);
     const prefix = `synod-drill/${holderOf(port.store)}/`;
     const probe = new Probe({ ...drill, nodes, prefix, runId: operationId, seed: order.seed });
@@ -195,12 +197,17 @@ export class Drills {
     };
   }
 
-  #paceOf(clusterId: string): Pace {
+  #parse({ text, source, clusterId, latencies }: GivenDrill): Drill {
+    return parseDrill(text, source, { ...modelOf(this.#options.nodes.status(clusterId)), ...latencies });
+  }
+
+  #measure(clusterId: string): Latencies {
     const { nodes, faults } = this.#options;
     const status = nodes.status(clusterId);
     // A host's clock is known to within half of the round trip to it.
     const roundTrips = status.members.map(({ hostId }) => 2 * (faults.agents.clockDoubtMs(hostId) ?? 0));
-    return { ...modelOf(status), clientRoundTripMs: Math.max(0, ...roundTrips) };
+    const { syncMs, roundTripMs } = modelOf(status);
+    return { syncMs, roundTripMs, clientRoundTripMs: Math.max(0, ...roundTrips) };
   }
 
   #idOfHost(given: string): string | undefined {
@@ -237,6 +244,7 @@ export class Drills {
       prediction: await this.#predictAfterwards(run, {
         text,
         seed,
+        latencies: order.latencies,
         model: modelOf(before, this.#options.store.listHosts()),
       }),
     });

@@ -12,6 +12,7 @@ import { availabilityAt, type Connectivity, connectivityNow, quorumFigures } fro
 import { maintenanceCautions } from '../status/maintenance.ts';
 import { holdingFaults } from '../status/observed-cluster.ts';
 import { waysBack } from '../status/ways-back.ts';
+import { counted } from '../status/wording.ts';
 import type { Question } from './file/app-probes.ts';
 import type { Drill } from './file/drill-file.ts';
 import { lackOfRoom } from './file/load.ts';
@@ -62,7 +63,7 @@ export function previewOf(drill: Drill, setting: Setting): DrillPreview {
       question.kind === 'run' ? { probe: name, host: question.host, command: question.command } : [],
     ),
     stepCommands: [...new Set(drill.steps.flatMap(({ command }) => command ?? []))],
-    stopsWrites: hasQuorum ? quorumLoss(drill, setting) : null,
+    ...(hasQuorum ? forecast(drill, setting) : { stopsWrites: null }),
     deletesData: deleting ? `Step "${deleting.name}" deletes a node with its data.` : null,
   };
 }
@@ -150,10 +151,11 @@ function checkSteps({ steps, probes, load, budgetMs }: Drill, { status, seed, ho
 }
 
 /**
- * Says which step first leaves no quorum, together with the outages that exist and the faults of earlier steps. Only `wait`
+ * Says what each fault leaves of the quorum, together with the outages that exist and the faults of earlier steps. Only `wait`
  * counts as time, so faults overlap here at least as much as they will. The forecast ends where the number of voters changes.
  */
-function quorumLoss({ steps }: Drill, { status, seed, hosts }: Setting): string | null {
+function forecast({ steps }: Drill, { status, seed, hosts }: Setting): Pick<DrillPreview, 'effects' | 'stopsWrites'> {
+  const effects: DrillPreview['effects'] = [];
   const moves = new Moves(steps, seed, hosts);
   const now = connectivityNow(status);
   let held: { after: Connectivity; shutsOut: readonly number[]; untilMs: number }[] = [];
@@ -161,7 +163,8 @@ function quorumLoss({ steps }: Drill, { status, seed, hosts }: Setting): string 
   const connectivity = () =>
     held.filter(({ untilMs }) => untilMs > atMs).reduce((sum, { after }) => combined(sum, after, now), now);
   for (const step of steps) {
-    const move = moves.of(step, drilledIn(status, connectivity()));
+    const before = drilledIn(status, connectivity());
+    const move = moves.of(step, before);
     if (typeof move === 'string') continue;
     if (move.kind === 'members' && (move.leaves === null || move.comesOn === null)) break;
     if (move.kind === 'wait') atMs += move.ms;
@@ -169,15 +172,26 @@ function quorumLoss({ steps }: Drill, { status, seed, hosts }: Setting): string 
     const action = move.kind === 'command' ? standInFor(move) : move.kind === 'act' ? move.action : null;
     if (action === null) continue;
     const { after, shutsOut = [] } = kindOf(action).consequence(status, action);
-    const { writable, working, voters, size } = quorumFigures(combined(connectivity(), after, now), status);
+    const then = combined(connectivity(), after, now);
+    const { writable, working, voters, size } = quorumFigures(then, status);
     if (writable !== true)
-      return `Step "${step.name}" ${writable === null ? 'may stop' : 'stops'} writes: ${working} of ${voters} voters would work together, ${size} are needed.`;
+      return {
+        effects,
+        stopsWrites: `Step "${step.name}" ${writable === null ? 'may stop' : 'stops'} writes: ${working} of ${voters} voters would work together, ${size} are needed.`,
+      };
     if ('ttlMs' in action) held.push({ after, shutsOut, untilMs: atMs + action.ttlMs });
     const closed = held.flatMap((one) => (one.untilMs > atMs ? one.shutsOut : []));
     if (servesNoClient(status, { after: connectivity(), shutsOut: closed }))
-      return `Step "${step.name}" may stop writes: ${NO_CLIENT_SERVED}.`;
+      return { effects, stopsWrites: `Step "${step.name}" may stop writes: ${NO_CLIENT_SERVED}.` };
+    const movesLeader = action.kind === 'failover' || drilledIn(status, then).leader !== before.leader;
+    const tolerated = working > size ? counted(working - size, 'further failure') : 'no further failure';
+    const quorum = `${working} of ${voters} voters keep working, and tolerate ${tolerated}.`;
+    effects.push({
+      step: step.name,
+      text: movesLeader ? `Writes pause until there is a new leader. ${quorum}` : quorum,
+    });
   }
-  return null;
+  return { effects, stopsWrites: null };
 }
 
 /** Adds to `sum` what an action changes between `now` and `after`. */

@@ -6,7 +6,7 @@ import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import * as z from 'zod';
-import { MAX_SIMULATED_NODES, type Prediction, predictionSchema } from '../../contract/drills.ts';
+import { latenciesSchema, MAX_SIMULATED_NODES, type Prediction, predictionSchema } from '../../contract/drills.ts';
 import { type Labelled, labelsSchema } from '../../contract/labels.ts';
 import type { EngineResources } from '../computer/resources.ts';
 import { FailureError, isAbort } from '../failures/failure.ts';
@@ -34,7 +34,13 @@ const modelSchema = z.object({
 });
 export type ClusterModel = z.infer<typeof modelSchema>;
 
-export const simulatorRequestSchema = z.object({ text: z.string(), seed: z.number().int(), model: modelSchema });
+export const simulatorRequestSchema = z.object({
+  text: z.string(),
+  seed: z.number().int(),
+  model: modelSchema,
+  /** The limits follow from these. Default: from the model's. */
+  latencies: latenciesSchema.optional(),
+});
 export type SimulatorRequest = z.infer<typeof simulatorRequestSchema>;
 
 export function defaultModel(nodes: number): ClusterModel {
