@@ -7,6 +7,7 @@ import { isRunning } from '../live/operations.ts';
 import { calls } from '../state/calls.ts';
 import { useNow } from '../state/clock.ts';
 import { breakable } from '../ui/breakable.tsx';
+import { Busy } from '../ui/busy.tsx';
 import { Button } from '../ui/button.tsx';
 import { cn } from '../ui/class-names.ts';
 import { FailureNote } from '../ui/failure-note.tsx';
@@ -122,4 +123,13 @@ function groupByHost(steps: readonly OperationStep[]): { host: string | null; st
   const groups = new Map<string | null, OperationStep[]>();
   for (const step of steps) groups.set(step.host, [...(groups.get(step.host) ?? []), step]);
   return [...groups].map(([host, ofHost]) => ({ host, steps: ofHost }));
+}
+
+/** `operation` null: the engine has not reported it yet. */
+export function StartedOperation({ operation }: { operation: Operation | null }) {
+  return operation === null ? (
+    <Busy>Started. Waiting for its progress…</Busy>
+  ) : (
+    <OperationProgress operation={operation} />
+  );
 }

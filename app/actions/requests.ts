@@ -2,8 +2,11 @@
 import { useEffect } from 'react';
 import type { Action } from '../../electron/contract/actions.ts';
 import type { MembersChange } from '../../electron/contract/members.ts';
+import type { ClusterView } from '../../electron/contract/model.ts';
 import { parseRoute } from '../route/route.ts';
+import { goTo } from '../route/router.ts';
 import { createStore, useStore } from '../state/store.ts';
+import type { DialogButton } from '../ui/dialog.tsx';
 
 /** An action to preview. `opening` distinguishes repeated requests of the same action. */
 export interface RequestedAction {
@@ -44,6 +47,8 @@ export const clusterDialogs = [
   'restart',
   'timeouts',
   'settings',
+  'backupSchedule',
+  'apply',
   'file',
   'rotate',
   'exportKeys',
@@ -52,6 +57,11 @@ export const clusterDialogs = [
   'restoreInPlace',
 ] as const;
 export type ClusterDialog = (typeof clusterDialogs)[number];
+
+export interface ClusterDialogProps {
+  readonly cluster: ClusterView;
+  readonly onClose: () => void;
+}
 
 export function openClusterDialog(name: ClusterDialog, clusterId: string): void {
   openDialog({ name, clusterId });
@@ -76,4 +86,12 @@ function closeIfLeft(): void {
   const route = parseRoute(location.hash);
   const shown = route.screen === 'cluster' ? route.clusterId : route.screen === 'fleet' ? null : undefined;
   if (openedDialog.get()?.clusterId !== shown) openDialog(null);
+}
+
+export function openClusterButton(clusterId: string, onClose: () => void): DialogButton {
+  const onClick = () => {
+    goTo({ screen: 'cluster', clusterId, tab: 'overview' });
+    onClose();
+  };
+  return { label: 'Open the cluster', look: 'primary', onClick };
 }

@@ -3,8 +3,8 @@ import {
   type ClusterSettings,
   readSetting,
   type SettingName,
-  type SettingsChange,
   settingNames,
+  type SettingsChange,
   settingTexts,
 } from '../../electron/contract/settings.ts';
 import { TextField } from '../ui/field.tsx';
@@ -19,15 +19,17 @@ export function settingsChangeOf(typed: TypedSettings): SettingsChange | null {
 }
 
 interface SettingsFieldsProps {
+  /** Default: all. */
+  readonly names?: readonly SettingName[];
   readonly before: ClusterSettings;
   readonly typed: TypedSettings;
   readonly onChange: (typed: TypedSettings) => void;
 }
 
-export function SettingsFields({ before, typed, onChange }: SettingsFieldsProps) {
+export function SettingsFields({ names = settingNames, before, typed, onChange }: SettingsFieldsProps) {
   return (
-    <div className="grid grid-cols-2 gap-3">
-      {settingNames.map((name) => {
+    <div className="grid grid-cols-2 gap-3 *:only:col-span-2">
+      {names.map((name) => {
         const { label, meaning, forms, show } = settingTexts[name];
         const text = typed[name] ?? show(before);
         const change = readSetting(name, text);

@@ -3,19 +3,18 @@
  * itself: a line at the bottom lists it. It opens again when the operator starts an operation, because the engine asks
  * again at each attempt.
  */
-import { useMutation } from '@tanstack/react-query';
 import { KeyRound } from 'lucide-react';
 import { useState } from 'react';
 import { createPortal } from 'react-dom';
 import type { Prompt } from '../../electron/contract/login.ts';
+import { ChangeDialog } from '../actions/change-dialog.tsx';
 import { isRunning, useOperations } from '../live/operations.ts';
 import { prompts } from '../live/prompts.ts';
+import { calls } from '../state/calls.ts';
 import { engine } from '../state/connection.ts';
 import { useStore } from '../state/store.ts';
 import { Button } from '../ui/button.tsx';
 import { CheckField } from '../ui/check-field.tsx';
-import { Dialog } from '../ui/dialog.tsx';
-import { FailureNote } from '../ui/failure-note.tsx';
 import { TextField } from '../ui/field.tsx';
 import { plural } from '../words/format.ts';
 
@@ -85,49 +84,24 @@ function PromptDialog(props: { prompt: Prompt; alike: readonly Prompt[]; onDecli
   const [forAll, setForAll] = useState(false);
 
   const alike = prompt.kind === 'questions' ? [] : props.alike;
-  const {
-    isPending: isAsked,
-    error,
-    mutate: send,
-  } = useMutation({
-    mutationFn: async () => {
-      for (const { promptId } of [prompt, ...(forAll ? alike : [])])
-        await engine().prompts.answer({ promptId, answers: [...answers], keep });
-    },
-  });
   return (
-    <Dialog
-      open
+    <ChangeDialog
       onClose={props.onDecline}
+      closeLabel="Not now"
       size="sm"
       title={titleOf(prompt)}
       description={<span className="font-mono text-xs">{prompt.about}</span>}
-      footer={
-        <>
-          <Button onClick={props.onDecline}>Not now</Button>
-          <Button
-            needsEngine
-            look="primary"
-            type="submit"
-            form="prompt"
-            data-testid="prompt-answer"
-            disabled={isAsked || answers.some((answer) => answer === '')}
-          >
-            Answer
-          </Button>
-        </>
-      }
+      verb="Answer"
+      testId="prompt-answer"
+      runsOnEnter
+      order={answers.includes('') ? null : [prompt, ...(forAll ? alike : [])]}
+      run={async (asking) => {
+        for (const { promptId } of asking) await calls.prompts.answer.call({ promptId, answers: [...answers], keep });
+      }}
+      // The engine withdraws the question, which closes the dialog.
+      onDone={() => undefined}
     >
-      <form
-        id="prompt"
-        className="grid gap-3"
-        data-testid="prompt"
-        onSubmit={(event) => {
-          event.preventDefault();
-          send();
-        }}
-      >
-        <FailureNote failure={error} />
+      <div className="grid gap-3" data-testid="prompt">
         {prompt.title !== '' && <p className="whitespace-pre-wrap text-dim">{prompt.title}</p>}
         {prompt.fields.map(({ text, echo }, at) => (
           <TextField
@@ -161,8 +135,8 @@ function PromptDialog(props: { prompt: Prompt; alike: readonly Prompt[]; onDecli
             onChange={setKeep}
           />
         )}
-      </form>
-    </Dialog>
+      </div>
+    </ChangeDialog>
   );
 }
 

@@ -64,3 +64,8 @@ export function delayed<O extends { queryFn: (context: QueryFunctionContext) => 
   };
   return { ...options, queryFn };
 }
+
+/** Asks again wherever the answer of this call is on the screen. */
+export function refresh(asked: { key: () => readonly unknown[] }): void {
+  void queryClient.invalidateQueries({ queryKey: asked.key() });
+}

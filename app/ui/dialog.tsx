@@ -1,19 +1,33 @@
 import { Dialog as Base } from '@base-ui/react/dialog';
 import { X } from 'lucide-react';
-import { type ReactNode, useEffect, useState } from 'react';
+import { type ComponentProps, type ReactNode, useEffect, useState } from 'react';
 import { Button } from './button.tsx';
 import { cn } from './class-names.ts';
 
 const widths = { sm: 'w-[440px]', md: 'w-[600px]', lg: 'w-[860px]', xl: 'w-[1080px]' };
 
-/** A modal dialog. Esc and the close button close it, focus stays inside, and `footer` is always visible. */
+/** Falsy: no button. `isAside`: it stands at the left. */
+export type DialogButton =
+  | (ComponentProps<typeof Button> & { label: string; testId?: string | undefined; isAside?: boolean })
+  | false
+  | null
+  | undefined;
+
+/**
+ * A modal dialog. Esc and the close button close it, focus stays inside, and the footer is always visible. One that
+ * changes something is a `ChangeDialog`.
+ */
 export function Dialog(props: {
   open: boolean;
   onClose: () => void;
   title: ReactNode;
   description?: ReactNode;
-  size?: keyof typeof widths;
-  footer?: ReactNode;
+  size?: keyof typeof widths | undefined;
+  buttons?: readonly DialogButton[] | undefined;
+  /** Shown beside the buttons. */
+  note?: ReactNode;
+  /** Fields that must be in sight with the buttons. */
+  aboveButtons?: ReactNode;
   children: ReactNode;
 }) {
   // Built when first opened, because a closed dialog costs as much rendering time as a chart.
@@ -23,6 +37,16 @@ export function Dialog(props: {
     if (props.open) queueMicrotask(() => setIsBuilt(true));
   }, [props.open]);
   if (!props.open && !isBuilt) return null;
+  const buttons = (props.buttons ?? []).flatMap((one) => one || []);
+  const buttonsAt = (isLeft: boolean) =>
+    buttons.map(
+      ({ label, testId, isAside = false, ...button }) =>
+        isAside === isLeft && (
+          <Button key={testId ?? label} data-testid={testId} {...button}>
+            {label}
+          </Button>
+        ),
+    );
   return (
     <Base.Root open={props.open && isBuilt} onOpenChange={(open) => !open && props.onClose()}>
       <Base.Portal>
@@ -35,7 +59,9 @@ export function Dialog(props: {
         >
           <header className="flex items-start gap-3 px-5 pt-4 pb-3">
             <div className="min-w-0 flex-1">
-              <Base.Title className="text-lg font-semibold">{props.title}</Base.Title>
+              <Base.Title className="line-clamp-3 text-lg font-semibold [overflow-wrap:anywhere]">
+                {props.title}
+              </Base.Title>
               {props.description !== undefined && (
                 <Base.Description className="mt-0.5 text-dim" render={<div />}>
                   {props.description}
@@ -54,9 +80,14 @@ export function Dialog(props: {
           <div className="min-h-0 flex-1 overflow-y-auto px-5 pb-4" tabIndex={-1}>
             {props.children}
           </div>
-          {props.footer !== undefined && (
-            <footer className="flex items-center justify-end gap-2 border-t border-line px-5 py-3">
-              {props.footer}
+          {buttons.length > 0 && (
+            <footer className="grid gap-3 border-t border-line px-5 py-3">
+              {props.aboveButtons}
+              <div className="flex items-center gap-2">
+                {buttonsAt(true)}
+                <span className="mr-auto text-xs text-faint">{props.note}</span>
+                {buttonsAt(false)}
+              </div>
             </footer>
           )}
         </Base.Popup>

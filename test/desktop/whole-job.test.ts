@@ -184,6 +184,7 @@ describe.skipIf(obstacle !== '')('the whole job in the desktop application', { t
     await here.at('drill-save').click();
     await shown(here.at('drill-save'), /Saved/);
     await here.at('drill-run').click();
+    await here.at('preview-run').click();
     await expect.poll(() => here.at('drill-verdict').innerText(), { timeout: 90_000 }).toMatch(/^Passed/);
     expect(await synod('drill list')).toMatch(/^mine\b/m);
   });

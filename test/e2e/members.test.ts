@@ -159,6 +159,10 @@ describe.skipIf(!runs)('hosts that ask, members that change', { timeout: 120_000
     await here.page.getByLabel(/^Node to re/).selectOption(node?.nodeId ?? '');
     await here.at('members-show').click();
     await here.shown(here.at('members-preview'), /after\s+3\s+2\s+3\s+1 tolerated/);
+    // A new preview needs a new confirmation.
+    await here.page.getByLabel(/^Type .* to confirm/).fill(node?.name ?? '');
+    await here.dialog.getByRole('button', { name: 'Check again' }).click();
+    await here.at('members-preview').waitFor();
     expect(await here.at('members-run').isDisabled()).toBe(true);
     await here.page.getByLabel(/^Type .* to confirm/).fill(node?.name ?? '');
     await here.at('members-run').click();

@@ -151,26 +151,26 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.at('maintain-settings').click();
     await here.page.getByLabel('Watch progress').fill('5s');
     await here.dialog.getByRole('button', { name: 'Save' }).click();
-    await here.shown(here.at('plan-card'), /\+\s+"watchProgressMs": 5000/);
-    await here.page.getByText('Not yet applied: watch progress 5s.').waitFor();
+    await here.shown(here.dialog, /Saved, but not applied: watch progress 5s[^]*\+\s+"watchProgressMs": 5000/);
+    await here.closeDialog();
+    await here.shown(here.at('not-applied'), /Not applied: watch progress 5s\.\s+Apply…/);
     await here.at('maintain-timeouts').click();
     await here.page.getByLabel('Heartbeat, ms').fill('60');
     await here.dialog.getByRole('button', { name: 'Save' }).click();
-    await here.shown(here.at('plan-summary'), /changes on 3 hosts/);
-    await here.shown(here.at('plan-card'), /-\s+"heartbeatMs": \d+,?\s+\+\s+"heartbeatMs": 60/);
+    await here.shown(here.dialog, /changes on 3 hosts/);
+    await here.shown(here.dialog, /-\s+"heartbeatMs": \d+,?\s+\+\s+"heartbeatMs": 60/);
     const [{ nodeId } = { nodeId: '' }] = (await first.client.fleet.get()).clusters[0]?.nodes ?? [];
     const path = consoles.pathAt(0, 'nodes', nodeId, 'config.json');
     const written = readFileSync(path, 'utf8');
     writeFileSync(path, written.replace(/"heartbeatMs": \d+/, '"heartbeatMs": 55'));
-    await here.at('apply-run').click();
-    await here.shown(
-      here.at('plan-card'),
-      /is no longer what would be done: db-1: .*config\.json was .*Nothing was changed/s,
-    );
+    await here.at('work-run').click();
+    await here.shown(here.dialog, /is no longer what would be done: db-1: .*config\.json was .*Nothing was changed/s);
     await here.button('Plan the remaining steps').click();
-    await here.shown(here.at('plan-card'), /-\s+"heartbeatMs": 55,?\s+\+\s+"heartbeatMs": 60/);
-    await here.at('apply-run').click();
-    await here.succeeds(here.at('plan-card'));
+    await here.shown(here.dialog, /-\s+"heartbeatMs": 55,?\s+\+\s+"heartbeatMs": 60/);
+    await here.at('work-run').click();
+    await here.succeeds(here.dialog);
+    await here.closeDialog();
+    await here.at('not-applied').waitFor({ state: 'detached' });
     await here.at('maintain-restart').click();
     await here.shown(here.dialog, /leader, hands over first/);
     await here.at('work-run').click();
@@ -188,6 +188,9 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
 
   it('backs up into a folder of this computer, and restores that in place and into a new cluster', async () => {
     await here.page.getByRole('link', { name: 'Backups' }).click();
+    await here.button('Turn on…').click();
+    expect(await here.dialog.getByRole('textbox').inputValue()).toBe('6h');
+    await here.closeDialog();
     await here.at('backup-take').click();
     await here.shown(here.dialog, /on the engine's computer/);
     await here.dialog.getByRole('button', { name: 'one folder up' }).waitFor();

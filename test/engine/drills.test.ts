@@ -208,8 +208,10 @@ describe('a drill', { timeout: 240_000 }, () => {
     await screen.tab('Drills');
     await screen.shown(screen.at('drill-trends'), /mine\s+\d of \d+\s+write gap\s+\d/);
     await screen.button('power-cut').click();
-    await screen.shown(screen.at('drills'), /Accept that writes stop/);
-    expect(await screen.at('drill-run').isDisabled()).toBe(true);
+    await screen.at('drill-run').click();
+    await screen.shown(screen.dialog, /stops writes[^]*Accept that writes stop/);
+    expect(await screen.at('preview-run').isDisabled()).toBe(true);
+    await screen.closeDialog();
     await cluster.start(LONG);
     await faultHolds();
     await screen.at('drill-live').waitFor();

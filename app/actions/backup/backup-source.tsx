@@ -107,15 +107,11 @@ function Stored({ picked, pick }: Pick<BackupSource, 'picked' | 'pick'>) {
 }
 
 /** Asks for the key of an encrypted backup, and shows how fetching goes. `failure`: of reading the plain file. */
-export function SourceProgress({ source, failure }: { source: BackupSource; failure: Error | null }) {
+export function SourceProgress({ source, failure }: { source: BackupSource; failure?: Error | null }) {
   const { isEncrypted, identity, setIdentity, opened } = source;
   return (
     <>
-      {!isEncrypted && failure !== null && source.path === source.picked?.from && (
-        <Button size="sm" className="justify-self-start" onClick={() => source.setHasKey(true)}>
-          It is encrypted with age…
-        </Button>
-      )}
+      {failure && <OfferKey source={source} />}
       {isEncrypted && (
         <TextField
           label="Secret key of age"
@@ -128,5 +124,15 @@ export function SourceProgress({ source, failure }: { source: BackupSource; fail
       {opened.isFetching && <Busy>Fetching the backup…</Busy>}
       <FailureNote failure={opened.error} />
     </>
+  );
+}
+
+/** For a file that could not be read as it is. */
+export function OfferKey({ source }: { source: BackupSource }) {
+  if (source.isEncrypted || source.path !== source.picked?.from) return null;
+  return (
+    <Button size="sm" className="justify-self-start" onClick={() => source.setHasKey(true)}>
+      It is encrypted with age…
+    </Button>
   );
 }

@@ -2,16 +2,18 @@
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { MAX_CLUSTER_FILE_CHARACTERS } from '../../../electron/contract/cluster-file-format.ts';
-import type { GivenFile } from '../../../electron/contract/cluster-files.ts';
+import { type FilePlan, type GivenFile, hasNothingToDo } from '../../../electron/contract/cluster-files.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import { decodeText } from '../../../electron/contract/text-file.ts';
+import { useHosts } from '../../live/fleet.ts';
 import { calls } from '../../state/calls.ts';
-import { Button } from '../../ui/button.tsx';
-import { Dialog } from '../../ui/dialog.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { AreaField, TextField } from '../../ui/field.tsx';
 import { saveFile } from '../../ui/save-file.ts';
-import { FilePlanDialog } from './file-plan-dialog.tsx';
+import { plural } from '../../words/format.ts';
+import { ACCEPT_OUTAGE, ChangeDialog, type Previewing } from '../change-dialog.tsx';
+import { PLAN_THE_REST } from '../rollout/apply.tsx';
+import { FilePlanView } from './file-plan-view.tsx';
 
 const EXAMPLE = 'name: orders\nhosts: [db1, db2, db3]\nsettings:\n  quota: 2GiB';
 
@@ -22,7 +24,7 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
   );
   const [changed, setChanged] = useState<GivenFile | null>(null);
   const [problem, setProblem] = useState<string | null>(null);
-  const [isPlanned, setPlanned] = useState(false);
+  const hosts = useHosts();
   const file = changed ?? { text: written.data?.text ?? '', source: `${cluster?.name ?? 'cluster'}.yaml` };
   const open = async (chosen: File | undefined) => {
     if (chosen === undefined) return;
@@ -33,45 +35,79 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
     setProblem(fits ? null : `A cluster file must not exceed ${MAX_CLUSTER_FILE_CHARACTERS / 1000} kB.`);
     if (fits) setChanged({ text, source: chosen.name });
   };
-  if (isPlanned) return <FilePlanDialog file={file} onBack={() => setPlanned(false)} onClose={onClose} />;
   const isEmpty = file.text.trim() === '';
   return (
-    <Dialog
-      open
+    <ChangeDialog
       onClose={onClose}
       size="lg"
       title={cluster === null ? 'Open a cluster file' : `The file of ${cluster.name}`}
       description="It describes hosts, addresses, labels and settings, and holds no secrets. The plan shows the way there."
-      footer={
-        <>
-          <Button className="mr-auto" disabled={isEmpty} onClick={() => saveFile(file.source, file.text, 'text/yaml')}>
-            Save as a file
-          </Button>
-          <Button onClick={onClose}>Close</Button>
-          <Button needsEngine look="primary" disabled={isEmpty} onClick={() => setPlanned(true)}>
-            Show the plan
-          </Button>
-        </>
+      verb="Apply this plan"
+      retry={PLAN_THE_REST}
+      formButton={{
+        label: 'Save as a file',
+        disabled: isEmpty,
+        onClick: () => saveFile(file.source, file.text, 'text/yaml'),
+      }}
+      order={isEmpty ? null : file}
+      preview={filePreview}
+      run={async (order, { shown: { newHosts, hash, deletes, stopsWrites }, why }) =>
+        newHosts.length > 0
+          ? calls.clusterFiles.addHosts.call(order)
+          : calls.clusterFiles.apply.call({
+              ...order,
+              plan: hash ?? '',
+              confirmNames: deletes,
+              acceptOutage: stopsWrites,
+              why,
+            })
       }
+      isDone={(done) => !('waiting' in done) || done.waiting.length > 0}
+      result={(done) => {
+        const host = 'waiting' in done && hosts.find(({ hostId }) => hostId === done.waiting[0]?.hostId);
+        return host && <AddedHost host={host} />;
+      }}
+      resultButtons={(done, { repeat }) => [
+        'waiting' in done && { label: 'Continue', look: 'primary', onClick: repeat },
+      ]}
     >
-      <div className="grid gap-3">
-        <FailureNote failure={written.error} />
-        <TextField
-          label="Open a file"
-          type="file"
-          problem={problem}
-          onChange={(event) => void open(event.target.files?.[0])}
-        />
-        <AreaField
-          label="Cluster file"
-          hint="Paths in it are on the engine's computer, and begin with / or ~."
-          className="[&_textarea]:h-[44vh]"
-          placeholder={cluster === null ? EXAMPLE : ''}
-          maxLength={MAX_CLUSTER_FILE_CHARACTERS}
-          value={file.text}
-          onChange={(event) => setChanged({ ...file, text: event.target.value })}
-        />
-      </div>
-    </Dialog>
+      <FailureNote failure={written.error} />
+      <TextField
+        label="Open a file"
+        type="file"
+        problem={problem}
+        onChange={(event) => void open(event.target.files?.[0])}
+      />
+      <AreaField
+        label="Cluster file"
+        hint="Paths in it are on the engine's computer, and begin with / or ~."
+        className="[&_textarea]:h-[44vh]"
+        placeholder={cluster === null ? EXAMPLE : ''}
+        maxLength={MAX_CLUSTER_FILE_CHARACTERS}
+        value={file.text}
+        onChange={(event) => setChanged({ ...file, text: event.target.value })}
+      />
+    </ChangeDialog>
   );
 }
+
+/** New hosts come into the fleet first. Then the file is planned again. */
+const filePreview: Previewing<GivenFile, FilePlan> = {
+  button: { label: 'Show the plan' },
+  ask: calls.clusterFiles.plan.call,
+  show: (plan) => <FilePlanView plan={plan} />,
+  terms: (plan) => {
+    const { newHosts, deletes, stopsWrites } = plan;
+    const frame = { title: `The plan of ${plan.name}`, size: 'xl' } as const;
+    if (hasNothingToDo(plan)) return { ...frame, mayRun: false };
+    if (newHosts.length > 0) return { ...frame, verb: `Add ${plural(newHosts.length, 'host')} to the fleet` };
+    const that = `${deletes.length === 1 ? 'its' : 'their'} data will be deleted`;
+    return {
+      ...frame,
+      look: stopsWrites ? 'dangerSolid' : deletes.length > 0 ? 'danger' : 'primary',
+      accept: [stopsWrites && { label: ACCEPT_OUTAGE }],
+      confirm: deletes.length > 0 && { name: deletes.join(', '), that },
+      asksWhy: true,
+    };
+  },
+};

@@ -5,6 +5,7 @@ import { useState } from 'react';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { calls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
+import { HostReachability } from '../../ui/condition.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextField } from '../../ui/field.tsx';
 import { loginProblemOf } from '../../words/login-problem.ts';
@@ -78,5 +79,25 @@ export function HostAnswer({ host }: { host: HostView }) {
         </form>
       )}
     </>
+  );
+}
+
+/** A host that was just added, with what it still needs from the operator. */
+function AddedHost({ host }: { host: HostView }) {
+  const { state, failure } = host.reachability;
+  return (
+    <div className="grid gap-2" data-testid="new-host">
+      <p className="flex items-baseline gap-3">
+        <b className="font-semibold">{host.name}</b>
+        <span className="min-w-0 flex-1 text-xs text-dim [overflow-wrap:anywhere]">
+          <span className="font-mono">
+            {host.user}@{host.address}:{host.port}
+          </span>
+          {host.facts && ` · ${host.facts.os}`}
+        </span>
+        <HostReachability state={state} failure={failure} />
+      </p>
+      <HostAnswer host={host} />
+    </div>
   );
 }

@@ -3,12 +3,11 @@ import { turnBounds } from '../../../cluster-node/contract/maintenance.ts';
 import { listed } from '../../../cluster-node/contract/wording.ts';
 import { rebootWaitBounds } from '../../../electron/contract/maintenance.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
-import { engine } from '../../state/connection.ts';
+import { calls } from '../../state/calls.ts';
 import { CheckField } from '../../ui/check-field.tsx';
 import { TextField } from '../../ui/field.tsx';
 import { plural } from '../../words/format.ts';
-import { WhyField } from '../why-field.tsx';
-import { WorkDialog } from '../work-dialog.tsx';
+import { ChangeDialog } from '../change-dialog.tsx';
 import { useDuration } from './use-duration.ts';
 
 /** `children`: a choice of the hosts. */
@@ -16,29 +15,21 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
   const { hosts, children } = props;
   const [command, setCommand] = useState('');
   const [allowsDegraded, setAllowsDegraded] = useState(false);
-  const [why, setWhy] = useState('');
   const turn = useDuration('1h', turnBounds);
   const wait = useDuration('15m', rebootWaitBounds);
   const names = listed(hosts.map(({ name }) => name));
   const hasOwn = hosts.some(({ origin }) => origin === 'lab');
   return (
-    <WorkDialog
+    <ChangeDialog
       onClose={props.onClose}
       title={children ? 'Reboot hosts one after another' : `Reboot ${names}`}
-      run={`Reboot ${hosts.length === 1 ? names : plural(hosts.length, 'host')}`}
+      verb={`Reboot ${hosts.length === 1 ? names : plural(hosts.length, 'host')}`}
       look="danger"
       size={children ? 'lg' : 'md'}
       mayRun={hosts.length > 0 && !hasOwn && turn.ms !== undefined && wait.ms !== undefined}
-      call={() =>
-        engine().maintenance.reboot({
-          hostIds: hosts.map(({ hostId }) => hostId),
-          command: command.trim() || null,
-          forMs: turn.ms,
-          waitMs: wait.ms,
-          allowsDegraded,
-          why: why.trim() || null,
-        })
-      }
+      asksWhy
+      order={{ hostIds: hosts.map(({ hostId }) => hostId), forMs: turn.ms, waitMs: wait.ms, allowsDegraded }}
+      run={(order, { why }) => calls.maintenance.reboot.call({ ...order, command: command.trim() || null, why })}
     >
       <p>
         Synod waits until it is safe, runs the command, reboots the host with everything on it, and waits until its
@@ -57,7 +48,7 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
       />
       <div className="grid grid-cols-2 gap-3">
         <TextField label="Maintenance of a host" hint="also the limit of the command" {...turn.field} />
-        <TextField label="Longest wait" hint="for the turn, the boot and the nodes" {...wait.field} />
+        <TextField label="Longest wait" hint="for the maintenance lock, the boot and the nodes" {...wait.field} />
       </div>
       <CheckField
         label="Allow a degraded cluster"
@@ -65,7 +56,6 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
         checked={allowsDegraded}
         onChange={setAllowsDegraded}
       />
-      <WhyField value={why} onChange={setWhy} />
-    </WorkDialog>
+    </ChangeDialog>
   );
 }

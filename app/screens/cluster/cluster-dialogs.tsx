@@ -10,13 +10,14 @@ import { BackupDialog } from './backups/backup-dialog.tsx';
 import { RestoreFileDialog } from './backups/restore-dialog.tsx';
 import { VerifyDialog } from './backups/verify-dialog.tsx';
 import { RestartDialog } from './settings/restart-dialog.tsx';
-import { SettingsDialog } from './settings/settings-dialog.tsx';
-import { TimeoutsDialog } from './settings/timeouts-dialog.tsx';
+import { ApplyDialog, BackupScheduleDialog, SettingsDialog, TimeoutsDialog } from './settings/settings-dialog.tsx';
 
 const dialogs = {
   restart: RestartDialog,
   timeouts: TimeoutsDialog,
   settings: SettingsDialog,
+  backupSchedule: BackupScheduleDialog,
+  apply: ApplyDialog,
   file: ClusterFileDialog,
   rotate: RotateDialog,
   exportKeys: ExportKeysDialog,

@@ -3,19 +3,18 @@ import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { changedLabels, readLabels } from '../../../electron/contract/labels.ts';
 import type { HostView, NewHost as Login } from '../../../electron/contract/model.ts';
+import { ChangeDialog } from '../../actions/change-dialog.tsx';
 import { LabelsField } from '../../actions/hosts/labels-field.tsx';
 import { LoginFields } from '../../actions/hosts/login-fields.tsx';
 import { blankLogin, loginOf } from '../../actions/hosts/login-form.ts';
 import { blankNetwork } from '../../actions/hosts/network-fields.tsx';
 import { useHosts } from '../../live/fleet.ts';
 import { calls } from '../../state/calls.ts';
-import { Button } from '../../ui/button.tsx';
-import { Dialog } from '../../ui/dialog.tsx';
+import { Busy } from '../../ui/busy.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { plural } from '../../words/format.ts';
 import { loginProblemOf } from '../../words/login-problem.ts';
 import { freeHostIds, USUAL_HOSTS } from './host-choice.tsx';
-import { NewHost } from './new-host.tsx';
 
 export function AddHostDialog(props: {
   onClose: () => void;
@@ -33,13 +32,13 @@ export function AddHostDialog(props: {
     await calls.hosts.remove.call({ hostId: tried.hostId });
     setTried(null);
   };
-  const add = useMutation({
-    mutationFn: (login: Login) => takeBack().then(() => calls.hosts.add.call(login)),
-    onSuccess: (added) => {
-      setTried(added);
-      setEditing(needsCorrection(added));
-    },
-  });
+  const add = async (login: Login) => {
+    await takeBack();
+    const added = await calls.hosts.add.call(login);
+    setTried(added);
+    setEditing(needsCorrection(added));
+    return added;
+  };
   const cancel = useMutation({ mutationFn: takeBack, onSettled: props.onClose });
   const [typed, labels] = [loginOf(form), readLabels(labelsText)];
   const login =
@@ -53,81 +52,53 @@ export function AddHostDialog(props: {
     setForm({ ...form, ...blankNetwork, name: '', address: '' });
     // The next host may be in another rack, and a wrong label is worse than none.
     setLabelsText('');
-    setEditing(true);
   };
-  const frame = {
-    open: true,
-    title: 'Add a host',
-    description: 'Synod only logs in and reads. It changes nothing on the host.',
-  };
-  if (!isEditing && host !== null) {
-    const isAdded = host.reachability.state === 'reachable';
-    const footer = isAdded ? (
-      <>
-        <Button className="mr-auto" onClick={props.onClose}>
-          Done
-        </Button>
-        <Button look={free.length < USUAL_HOSTS ? 'primary' : 'plain'} onClick={another}>
-          Add another host
-        </Button>
-        <Button needsEngine look={free.length < USUAL_HOSTS ? 'plain' : 'primary'} onClick={() => props.onCheck(free)}>
-          Check {plural(free.length, 'host')}
-        </Button>
-      </>
-    ) : (
-      <>
-        <Button className="mr-auto" onClick={() => setEditing(true)}>
-          Change the login
-        </Button>
-        <Button onClick={props.onClose}>Finish later</Button>
-      </>
-    );
-    return (
-      <Dialog {...frame} onClose={props.onClose} footer={footer}>
-        <NewHost host={host} />
-      </Dialog>
-    );
-  }
+  const isAdded = host?.reachability.state === 'reachable';
+  const isEnough = free.length >= USUAL_HOSTS;
   return (
-    <Dialog
-      {...frame}
-      onClose={() => cancel.mutate()}
-      footer={
-        <>
-          {tried === null ? (
-            <Button look="ghost" className="mr-auto -ml-3" disabled={add.isPending} onClick={props.onImport}>
-              Import hosts…
-            </Button>
-          ) : (
-            <Button look="ghost" className="mr-auto -ml-3" disabled={add.isPending} onClick={props.onClose}>
-              Keep {tried.name} as it is
-            </Button>
-          )}
-          <Button onClick={() => cancel.mutate()}>Cancel</Button>
-          <Button needsEngine look="primary" type="submit" form="add-host" disabled={login === null || add.isPending}>
-            {add.isPending ? 'Connecting…' : 'Connect'}
-          </Button>
-        </>
+    <ChangeDialog
+      onClose={isEditing ? () => cancel.mutate() : props.onClose}
+      closeLabel={isEditing ? 'Cancel' : isAdded ? 'Done' : 'Finish later'}
+      title="Add a host"
+      description="Synod only logs in and reads. It changes nothing on the host."
+      verb="Connect"
+      runsOnEnter
+      formButton={
+        tried === null
+          ? { label: 'Import hosts…', look: 'ghost', onClick: props.onImport }
+          : { label: `Keep ${tried.name} as it is`, look: 'ghost', onClick: props.onClose }
       }
+      order={login}
+      run={add}
+      progress={<Busy>Connecting…</Busy>}
+      isDone={(added) => !needsCorrection(added)}
+      result={(added) => <AddedHost host={host ?? added} />}
+      resultButtons={(_, { startOver }) => {
+        const edit = () => {
+          if (isAdded) another();
+          setEditing(true);
+          startOver();
+        };
+        if (!isAdded) return [{ label: 'Change the login', isAside: true, onClick: edit }];
+        return [
+          { label: 'Add another host', look: isEnough ? 'plain' : 'primary', onClick: edit },
+          {
+            label: `Check ${plural(free.length, 'host')}`,
+            look: isEnough ? 'primary' : 'plain',
+            onClick: () => props.onCheck(free),
+          },
+        ];
+      }}
     >
-      <form
-        id="add-host"
-        className="grid gap-3"
-        onSubmit={(event) => {
-          event.preventDefault();
-          if (login !== null) add.mutate(login);
-        }}
-      >
-        {/* The field says it, unless there is another way than another file. */}
-        <FailureNote failure={add.error ?? (isKeyWrong && failure.remedies?.length === 1 ? null : failure)} />
-        <LoginFields
-          form={form}
-          keyProblem={isKeyWrong ? failure.message : undefined}
-          onChange={(part) => setForm({ ...form, ...part })}
-        />
-        <LabelsField text={labelsText} onChange={setLabelsText} />
-      </form>
-    </Dialog>
+      {/* The field says it, unless there is another way than another file. */}
+      <FailureNote failure={isKeyWrong && failure.remedies?.length === 1 ? null : failure} />
+      <LoginFields
+        form={form}
+        keyProblem={isKeyWrong ? failure.message : undefined}
+        onChange={(part) => setForm({ ...form, ...part })}
+      />
+      <LabelsField text={labelsText} onChange={setLabelsText} />
+    </ChangeDialog>
   );
 }
 

@@ -7,7 +7,6 @@ import { CheckList, verdictLooks } from '../../actions/hosts/check-list.tsx';
 import { useHosts } from '../../live/fleet.ts';
 import { calls } from '../../state/calls.ts';
 import { Busy } from '../../ui/busy.tsx';
-import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { Dialog } from '../../ui/dialog.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
@@ -50,34 +49,24 @@ export function CheckHostsDialog(props: {
       size="xl"
       title="Check hosts"
       description="Reads settings, measures, and tests the connections between the hosts. Nothing is installed."
-      footer={
-        <>
-          {asked !== null && (
-            <Button className="mr-auto" disabled={isFetching} onClick={() => setAsked(null)}>
-              Select hosts
-            </Button>
-          )}
-          <Button onClick={props.onClose}>Close</Button>
-          <Button
-            needsEngine
-            look={isReady ? 'plain' : 'primary'}
-            disabled={isFetching || hostIds.length === 0}
-            onClick={asked === null ? () => setAsked([...hostIds]) : again}
-          >
-            {isFetching ? 'Checking…' : asked === null ? `Check ${plural(hostIds.length, 'host')}` : 'Check again'}
-          </Button>
-          {asked !== null && report && (
-            <Button
-              needsEngine
-              look={isReady ? 'primary' : 'plain'}
-              disabled={isFetching}
-              onClick={() => props.onCreate(asked)}
-            >
-              {isReady ? 'Create cluster…' : 'Create cluster anyway…'}
-            </Button>
-          )}
-        </>
-      }
+      buttons={[
+        asked && { label: 'Select hosts', isAside: true, disabled: isFetching, onClick: () => setAsked(null) },
+        { label: 'Close', onClick: props.onClose },
+        {
+          label: isFetching ? 'Checking…' : asked === null ? `Check ${plural(hostIds.length, 'host')}` : 'Check again',
+          needsEngine: true,
+          look: isReady ? 'plain' : 'primary',
+          disabled: isFetching || hostIds.length === 0,
+          onClick: asked === null ? () => setAsked([...hostIds]) : again,
+        },
+        asked &&
+          report && {
+            label: isReady ? 'Create cluster…' : 'Create cluster anyway…',
+            look: isReady ? 'primary' : 'plain',
+            disabled: isFetching,
+            onClick: () => props.onCreate(asked),
+          },
+      ]}
     >
       <div className="grid gap-4">
         <FailureNote failure={error} />

@@ -1,12 +1,11 @@
 import { useState } from 'react';
 import { turnBounds } from '../../../cluster-node/contract/maintenance.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
+import { ChangeDialog } from '../../actions/change-dialog.tsx';
 import { RebootDialog } from '../../actions/hosts/reboot-dialog.tsx';
 import { useDuration } from '../../actions/hosts/use-duration.ts';
-import { WhyField } from '../../actions/why-field.tsx';
-import { WorkDialog } from '../../actions/work-dialog.tsx';
 import { useMaintenanceLeft } from '../../live/maintenance.tsx';
-import { engine } from '../../state/connection.ts';
+import { calls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
 import { CheckField } from '../../ui/check-field.tsx';
 import { TextField } from '../../ui/field.tsx';
@@ -46,14 +45,14 @@ export function MaintenanceButtons({ host }: { host: HostView }) {
 
 function EnterDialog({ host: { hostId, name }, onClose }: DialogProps) {
   const { ms: forMs, field } = useDuration('1h', turnBounds);
-  const [why, setWhy] = useState('');
   return (
-    <WorkDialog
+    <ChangeDialog
       onClose={onClose}
       title={`Put ${name} into maintenance`}
-      run="Enter maintenance"
-      mayRun={forMs !== undefined}
-      call={() => engine().maintenance.enter({ hostId, forMs, why: why.trim() || null })}
+      verb="Enter maintenance"
+      asksWhy
+      order={forMs ?? null}
+      run={(forMs, { why }) => calls.maintenance.enter.call({ hostId, forMs, why })}
     >
       <p>
         Its nodes hand leadership over and keep running. The host may then go down without an incident or alert. An
@@ -63,27 +62,27 @@ function EnterDialog({ host: { hostId, name }, onClose }: DialogProps) {
         This is refused if a cluster would lose its quorum, or has another host in maintenance.
       </p>
       <TextField label="For" hint="such as 30m or 2h; then it ends by itself" className="max-w-md" {...field} />
-      <WhyField value={why} onChange={setWhy} />
-    </WorkDialog>
+    </ChangeDialog>
   );
 }
 
 function ExitDialog({ host: { hostId, name }, onClose }: DialogProps) {
   const [isForced, setIsForced] = useState(false);
   return (
-    <WorkDialog
+    <ChangeDialog
       onClose={onClose}
       title={`End the maintenance of ${name}`}
-      run="End maintenance"
-      call={() => engine().maintenance.exit({ hostId, isForced })}
+      verb="End maintenance"
+      order={{ hostId, isForced }}
+      run={(order) => calls.maintenance.exit.call(order)}
     >
-      <p>Synod waits up to a minute until its nodes have caught up. Then another host may take the turn.</p>
+      <p>Synod waits up to a minute until its nodes have caught up. Then another host may take the maintenance lock.</p>
       <CheckField
         label="End it by force"
         hint="Does not wait. A node that is not back is then reported."
         checked={isForced}
         onChange={setIsForced}
       />
-    </WorkDialog>
+    </ChangeDialog>
   );
 }

@@ -1,16 +1,14 @@
 /** Buttons that save the shown period as a bundle, and that open one. */
-import { useMutation } from '@tanstack/react-query';
 import { Download, FolderOpen } from 'lucide-react';
 import { useRef, useState } from 'react';
 import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { ClusterPeriod } from '../../../electron/contract/incidents.ts';
+import { ChangeDialog } from '../../actions/change-dialog.tsx';
 import { showBundle } from '../../live/bundle.ts';
 import { calls } from '../../state/calls.ts';
 import { Busy } from '../../ui/busy.tsx';
 import { Button } from '../../ui/button.tsx';
 import { CheckField } from '../../ui/check-field.tsx';
-import { Dialog } from '../../ui/dialog.tsx';
-import { FailureNote } from '../../ui/failure-note.tsx';
 import { saveFile } from '../../ui/save-file.ts';
 import { formatDateTime } from '../../words/format.ts';
 
@@ -39,51 +37,36 @@ export function ExportButton({ period, name }: { period: ClusterPeriod; name: st
 
   const [keyNames, setKeyNames] = useState(false);
   const [replaceAddresses, setReplaceAddresses] = useState(false);
-  const {
-    data: made,
-    error,
-    isPending: isCollecting,
-    mutate,
-    reset,
-  } = useMutation(
-    calls.bundles.export.mutationOptions({
-      onSuccess: ({ base64 }, { fromUnixMs }) => {
-        const time = new Date(fromUnixMs).toISOString().slice(0, 19).replaceAll(':', '');
-        const bytes = Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0));
-        saveFile(`${name}-${time}.incident`, bytes, 'application/octet-stream');
-      },
-      onError: () => setOpen(true),
-    }),
-  );
-  const begin = () => {
-    if (!isCollecting) reset();
-    setOpen(true);
-  };
   return (
     <>
-      <Button needsEngine onClick={begin}>
+      <Button needsEngine onClick={() => setOpen(true)}>
         <Download aria-hidden className="size-4" /> Export a bundle
       </Button>
-      <Dialog
-        open={open}
-        onClose={() => setOpen(false)}
-        title="Export a bundle"
-        description={`${formatDuration(period.toUnixMs - period.fromUnixMs)} of ${name} from ${formatDateTime(period.fromUnixMs)}, in one file that opens on any computer with Synod.`}
-        footer={
-          <Button
-            needsEngine
-            look="primary"
-            disabled={isCollecting}
-            onClick={() => mutate({ ...period, keyNames, replaceAddresses })}
-          >
-            Save the bundle
-          </Button>
-        }
-      >
-        <div className="grid gap-3">
+      {open && (
+        <ChangeDialog
+          onClose={() => setOpen(false)}
+          title="Export a bundle"
+          description={`${formatDuration(period.toUnixMs - period.fromUnixMs)} of ${name} from ${formatDateTime(period.fromUnixMs)}, in one file that opens on any computer with Synod.`}
+          verb="Save the bundle"
+          order={{ ...period, keyNames, replaceAddresses }}
+          run={async (order) => {
+            const { base64, missing } = await calls.bundles.export.call(order);
+            const time = new Date(order.fromUnixMs).toISOString().slice(0, 19).replaceAll(':', '');
+            const bytes = Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0));
+            saveFile(`${name}-${time}.incident`, bytes, 'application/octet-stream');
+            return missing;
+          }}
+          progress={<Busy>Collecting from the hosts…</Busy>}
+          result={(missing) => (
+            <>
+              <output>The bundle was created. It is missing{missing.length === 0 ? ' nothing.' : ':'}</output>
+              <Missing texts={missing} />
+            </>
+          )}
+        >
           <p className="text-dim">
-            It contains metrics, recordings, journals, actions, notes, the plan, configurations and a report on each
-            data folder. Private keys, tokens, passwords and stored values are excluded.
+            It contains metrics, recordings, logs, actions, notes, the plan, configurations and a report on each data
+            folder. Private keys, tokens, passwords and stored values are excluded.
           </p>
           <CheckField
             label="Include names of keys"
@@ -97,16 +80,8 @@ export function ExportButton({ period, name }: { period: ClusterPeriod; name: st
             checked={replaceAddresses}
             onChange={setReplaceAddresses}
           />
-          {isCollecting && <Busy>Collecting from the hosts…</Busy>}
-          <FailureNote failure={error} />
-          {made && (
-            <>
-              <output>The bundle was created. It is missing{made.missing.length === 0 ? ' nothing.' : ':'}</output>
-              <Missing texts={made.missing} />
-            </>
-          )}
-        </div>
-      </Dialog>
+        </ChangeDialog>
+      )}
     </>
   );
 }

@@ -55,16 +55,13 @@ export function DrillButton({ period, timeZone }: { period: ClusterPeriod; timeZ
         size="xl"
         title="Make a drill"
         description="It imitates the causes of this period. The simulator tries it with other settings; no host is touched."
-        footer={
-          text === null ? undefined : (
-            <>
-              <Button onClick={() => saveFile(`${name}.yaml`, text, 'application/yaml')}>Save as a file</Button>
-              <Button look="primary" onClick={() => edit(text)}>
-                Open in Drills
-              </Button>
-            </>
-          )
-        }
+        buttons={[
+          text !== null && {
+            label: 'Save as a file',
+            onClick: () => saveFile(`${name}.yaml`, text, 'application/yaml'),
+          },
+          text !== null && { label: 'Open in Drills', look: 'primary', onClick: () => edit(text) },
+        ]}
       >
         <div className="grid gap-3" data-testid="imitation">
           <FailureNote failure={error} />

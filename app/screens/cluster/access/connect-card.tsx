@@ -1,15 +1,15 @@
 /** What a client needs to connect: endpoints, and the files of the common certificate or of a user's. */
-import { useMutation, useQuery } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { clientEndpointOf } from '../../../../cluster-node/contract/node-addresses.ts';
 import type { AccessState } from '../../../../electron/contract/access.ts';
 import { type Access, etcdctlCall } from '../../../../electron/contract/client-call.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { calls, perOccasion, queryClient } from '../../../state/calls.ts';
+import { ChangeDialog } from '../../../actions/change-dialog.tsx';
+import { calls, perOccasion, refresh } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { CopyButton } from '../../../ui/copy-button.tsx';
-import { Dialog } from '../../../ui/dialog.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { TextField } from '../../../ui/field.tsx';
 import { Sentences } from '../../../ui/sentences.tsx';
@@ -89,55 +89,33 @@ export function UserCertificateDialog(props: {
 }) {
   const { cluster, state, onClose } = props;
   const [user, setUser] = useState(props.user);
-  const issue = useMutation(
-    calls.clusters.access.mutationOptions({
-      onSuccess: () => void queryClient.invalidateQueries({ queryKey: calls.access.certificates.key() }),
-    }),
-  );
   const isUnknown = user !== '' && state?.users.every(({ name }) => name !== user) === true;
   return (
-    <Dialog
-      open
+    <ChangeDialog
       onClose={onClose}
       title="A user's certificate"
       description={`With it, a client of ${cluster.name} acts as the user, without a password, until you revoke it.`}
-      footer={
-        <>
-          <Button onClick={onClose}>{issue.isSuccess ? 'Done' : 'Cancel'}</Button>
-          {!issue.isSuccess && (
-            <Button
-              needsEngine
-              look="primary"
-              disabled={user === '' || issue.isPending}
-              onClick={() => issue.mutate({ clusterId: cluster.clusterId, user })}
-            >
-              Issue
-            </Button>
-          )}
-        </>
-      }
+      verb="Issue"
+      order={user === '' ? null : { clusterId: cluster.clusterId, user }}
+      run={(order) => calls.clusters.access.call(order).finally(() => refresh(calls.access.certificates))}
+      result={(access) => (
+        <div>
+          <Connection access={access} />
+        </div>
+      )}
     >
-      <div className="grid gap-3">
-        <TextField
-          label="User"
-          hint="New files replace this user's earlier ones on this computer. Copies of those stay valid."
-          disabled={issue.isSuccess}
-          value={user}
-          onChange={(event) => setUser(event.target.value)}
+      <TextField
+        label="User"
+        hint="New files replace this user's earlier ones on this computer. Copies of those stay valid."
+        value={user}
+        onChange={(event) => setUser(event.target.value)}
+      />
+      {isUnknown && (
+        <Sentences
+          tone="warning"
+          items={[`There is no user ${user}. The certificate gives its rights once there is one.`]}
         />
-        {isUnknown && (
-          <Sentences
-            tone="warning"
-            items={[`There is no user ${user}. The certificate gives its rights once there is one.`]}
-          />
-        )}
-        <FailureNote failure={issue.error} />
-        {issue.data !== undefined && (
-          <div>
-            <Connection access={issue.data} />
-          </div>
-        )}
-      </div>
-    </Dialog>
+      )}
+    </ChangeDialog>
   );
 }

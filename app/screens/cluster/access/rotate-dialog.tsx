@@ -1,24 +1,17 @@
 import { type ReactNode, useState } from 'react';
 import type { RotateOrder } from '../../../../electron/contract/certificates.ts';
 import { consentToRestarts } from '../../../../electron/contract/consent.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { CaChoice } from '../../../actions/cas/ca-choice.tsx';
-import { WhyField } from '../../../actions/why-field.tsx';
-import { WorkDialog } from '../../../actions/work-dialog.tsx';
-import { engine } from '../../../state/connection.ts';
+import { ChangeDialog } from '../../../actions/change-dialog.tsx';
+import type { ClusterDialogProps } from '../../../actions/requests.ts';
+import { calls } from '../../../state/calls.ts';
 import { CheckField } from '../../../ui/check-field.tsx';
-import { TextField } from '../../../ui/field.tsx';
 import { Fold } from '../../../ui/fold.tsx';
 import { Sentences } from '../../../ui/sentences.tsx';
 import { InTurn } from '../in-turn.tsx';
 
-interface Props {
-  readonly cluster: ClusterView;
-  readonly onClose: () => void;
-}
-
 /** Replaces certificates. What it offers depends on the state of the keys when it opens. */
-export function RotateDialog(props: Props) {
+export function RotateDialog(props: ClusterDialogProps) {
   const [keys] = useState(props.cluster.keys);
   if (keys?.authorityKey === 'missing') return <ReplaceLost {...props} />;
   if (keys?.replacement === 'paused' || keys?.replacement === 'keepsFormer')
@@ -26,7 +19,7 @@ export function RotateDialog(props: Props) {
   return <Renew {...props} />;
 }
 
-function Renew(props: Props) {
+function Renew(props: ClusterDialogProps) {
   const [clients, setClients] = useState(false);
   const [authority, setAuthority] = useState(
     props.cluster.remedies?.some(({ kind }) => kind === 'continueAuthority') ?? false,
@@ -36,7 +29,7 @@ function Renew(props: Props) {
     <Rotation
       {...props}
       title={`Replace the certificates of ${props.cluster.name}`}
-      run={hold ? 'Replace, then pause' : 'Replace'}
+      verb={hold ? 'Replace, then pause' : 'Replace'}
       order={{ authority, hold, clients }}
     >
       <p>
@@ -71,13 +64,13 @@ function Renew(props: Props) {
 }
 
 /** `isHeld`: a replacement that was asked to pause, and would go on to its end without that. */
-function Finish({ isHeld, ...props }: Props & { isHeld: boolean }) {
+function Finish({ isHeld, ...props }: ClusterDialogProps & { isHeld: boolean }) {
   const [finish, setFinish] = useState(false);
   return (
     <Rotation
       {...props}
       title={`Finish replacing the authority of ${props.cluster.name}`}
-      run={finish ? 'Finish' : 'Update the hosts only'}
+      verb={finish ? 'Finish' : 'Update the hosts only'}
       order={{ authority: isHeld, hold: isHeld && !finish, finish }}
     >
       <p>
@@ -94,16 +87,15 @@ function Finish({ isHeld, ...props }: Props & { isHeld: boolean }) {
   );
 }
 
-function ReplaceLost(props: Props) {
+function ReplaceLost(props: ClusterDialogProps) {
   const { name } = props.cluster;
-  const [typed, setTyped] = useState('');
   return (
     <Rotation
       {...props}
       title={`Give ${name} a new authority`}
-      run="Put a new authority in place"
-      mayRun={typed === name}
-      order={{ authority: true, hold: false, confirmName: typed }}
+      verb="Put a new authority in place"
+      confirm={{ name }}
+      order={{ authority: true, hold: false }}
     >
       <p>
         The key of its certificate authority is not on this computer. If another console or a file has it, import it
@@ -113,36 +105,31 @@ function ReplaceLost(props: Props) {
         items={['Other consoles must take the cluster over again. The audit log records this.']}
         tone="warning"
       />
-      <TextField
-        label={`Type ${name} to confirm`}
-        autoComplete="off"
-        value={typed}
-        onChange={(event) => setTyped(event.target.value)}
-      />
     </Rotation>
   );
 }
 
 function Rotation(
-  props: Props & { title: string; run: string; mayRun?: boolean; order: Omit<RotateOrder, 'why'>; children: ReactNode },
+  props: ClusterDialogProps & {
+    title: string;
+    verb: string;
+    confirm?: { name: string };
+    order: Omit<RotateOrder, 'why'>;
+    children: ReactNode;
+  },
 ) {
   const { cluster, order, children, ...dialog } = props;
   const { clusterId, nodes } = cluster;
-  const [why, setWhy] = useState('');
   const [ca, setCa] = useState<RotateOrder['ca']>();
   const isEarlier = nodes.some(({ sample }) => sample !== null && sample.certificates === undefined);
   return (
-    <WorkDialog
+    <ChangeDialog
       {...dialog}
       description={<span className="font-mono text-xs">{clusterId}</span>}
-      call={() =>
-        engine().clusters.rotateCertificates({
-          ...order,
-          ca,
-          clusterId,
-          why: why.trim() || null,
-          consent: consentToRestarts(cluster),
-        })
+      asksWhy
+      order={{ ...order, ca, clusterId, consent: consentToRestarts(cluster) }}
+      run={(order, { confirmName, why }) =>
+        calls.clusters.rotateCertificates.call({ ...order, why, ...(confirmName !== '' && { confirmName }) })
       }
     >
       {children}
@@ -161,7 +148,6 @@ function Rotation(
           <InTurn cluster={cluster} />
         </>
       )}
-      <WhyField value={why} onChange={setWhy} />
-    </WorkDialog>
+    </ChangeDialog>
   );
 }

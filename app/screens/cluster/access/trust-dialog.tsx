@@ -1,22 +1,16 @@
-import { skipToken, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import type { TrustChange } from '../../../../electron/contract/cas.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { CertificateFilesField } from '../../../actions/cas/certificate-files-field.tsx';
-import { WhyField } from '../../../actions/why-field.tsx';
-import { WorkDialog } from '../../../actions/work-dialog.tsx';
-import { calls, delayed } from '../../../state/calls.ts';
-import { engine } from '../../../state/connection.ts';
-import { FailureNote } from '../../../ui/failure-note.tsx';
+import { ChangeDialog } from '../../../actions/change-dialog.tsx';
+import type { ClusterDialogProps } from '../../../actions/requests.ts';
+import { calls } from '../../../state/calls.ts';
 import { TextField } from '../../../ui/field.tsx';
 import { Objections } from '../../../ui/objections.tsx';
 
 /** A whole change, or the form that asks for one. */
 export type TrustWish = TrustChange | 'addClientCa' | 'revoke';
 
-const TYPING_MS = 300;
-
-const words: Readonly<Record<TrustChange['kind'] | Extract<TrustWish, string>, [title: string, run: string]>> = {
+const words: Readonly<Record<TrustChange['kind'] | Extract<TrustWish, string>, [title: string, verb: string]>> = {
   addClientCa: ['Trust a further authority', 'Trust it'],
   clientCaAdd: ['Trust a further authority', 'Trust it'],
   clientCaRemove: ['Stop trusting an authority', 'Stop trusting it'],
@@ -26,35 +20,31 @@ const words: Readonly<Record<TrustChange['kind'] | Extract<TrustWish, string>, [
 };
 
 /** Shows what a change of trust does, then makes it. */
-export function TrustDialog({
-  cluster,
-  wish,
-  onClose,
-}: {
-  cluster: ClusterView;
-  wish: TrustWish;
-  onClose: () => void;
-}) {
+export function TrustDialog({ cluster, wish, onClose }: ClusterDialogProps & { wish: TrustWish }) {
   const { clusterId } = cluster;
   const [files, setFiles] = useState<string[]>([]);
   const [serial, setSerial] = useState('');
-  const [why, setWhy] = useState('');
   const change = changeOf(wish, { files, serial: serial.trim() });
-  const input = change === null ? skipToken : { clusterId, change };
-  const { data: preview, error } = useQuery(
-    delayed(serial === '' ? 0 : TYPING_MS, calls.cas.preview.queryOptions({ input })),
-  );
-  const [title, run] = words[typeof wish === 'string' ? wish : wish.kind];
-  const call = async () => {
-    if (change === null) throw new Error('there is no change to make');
-    return engine().cas.change({ clusterId, change, why: why.trim() || null });
-  };
+  const [title, verb] = words[typeof wish === 'string' ? wish : wish.kind];
   return (
-    <WorkDialog
-      {...{ onClose, title, run, call }}
+    <ChangeDialog
+      {...{ onClose, title, verb }}
       description={`For the clients of ${cluster.name}. No node restarts, and no quorum is needed.`}
       look={wish === 'addClientCa' ? 'primary' : 'danger'}
-      mayRun={preview?.refusals.length === 0}
+      asksWhy
+      order={change && { clusterId, change }}
+      preview={{
+        ask: calls.cas.preview.call,
+        follows: 'typing',
+        show: (preview) => (
+          <div className="grid gap-2 [overflow-wrap:anywhere]" data-testid="trust-preview">
+            <p className="font-medium">{preview.title}</p>
+            <p>{preview.runs.join(' ')}</p>
+            <Objections {...preview} />
+          </div>
+        ),
+      }}
+      run={(order, { why }) => calls.cas.change.call({ ...order, why })}
     >
       {wish === 'addClientCa' && (
         <CertificateFilesField
@@ -76,16 +66,7 @@ export function TrustDialog({
           />
         </>
       )}
-      <FailureNote failure={error} />
-      {preview !== undefined && (
-        <div className="grid gap-2 [overflow-wrap:anywhere]" data-testid="trust-preview">
-          <p className="font-medium">{preview.title}</p>
-          <p>{preview.runs.join(' ')}</p>
-          <Objections {...preview} />
-        </div>
-      )}
-      <WhyField value={why} onChange={setWhy} />
-    </WorkDialog>
+    </ChangeDialog>
   );
 }
 

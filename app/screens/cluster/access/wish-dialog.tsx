@@ -20,7 +20,7 @@ export function WishDialog({ wish, state, ...frame }: FormProps & { wish: Wish }
     case 'authEnable':
       return <Enable {...frame} state={state} />;
     case 'authDisable':
-      return <PreviewedChange {...frame} title="Turn authentication off" run="Turn off" isDangerous change={wish} />;
+      return <PreviewedChange {...frame} title="Turn authentication off" verb="Turn off" isDangerous change={wish} />;
     case 'userAdd':
       return <AddUser {...frame} state={state} />;
     case 'userRoles':
@@ -29,7 +29,7 @@ export function WishDialog({ wish, state, ...frame }: FormProps & { wish: Wish }
       return <NewPassword {...frame} user={wish.user} />;
     case 'userDelete':
       return (
-        <PreviewedChange {...frame} title={`Delete the user ${wish.user}`} run="Delete" isDangerous change={wish} />
+        <PreviewedChange {...frame} title={`Delete the user ${wish.user}`} verb="Delete" isDangerous change={wish} />
       );
     case 'roleAdd':
       return <AddRole {...frame} />;
@@ -40,14 +40,14 @@ export function WishDialog({ wish, state, ...frame }: FormProps & { wish: Wish }
         <PreviewedChange
           {...frame}
           title={`Take a permission from ${wish.role}`}
-          run="Take it away"
+          verb="Take it away"
           isDangerous
           change={wish}
         />
       );
     case 'roleDelete':
       return (
-        <PreviewedChange {...frame} title={`Delete the role ${wish.role}`} run="Delete" isDangerous change={wish} />
+        <PreviewedChange {...frame} title={`Delete the role ${wish.role}`} verb="Delete" isDangerous change={wish} />
       );
   }
 }
@@ -59,7 +59,7 @@ function Enable({ state, ...frame }: FormProps) {
     <PreviewedChange
       {...frame}
       title="Turn authentication on"
-      run="Turn on"
+      verb="Turn on"
       change={{ kind: 'authEnable', hasPassword }}
       password={password}
     >
@@ -85,7 +85,7 @@ function AddUser({ state, ...frame }: FormProps) {
     <PreviewedChange
       {...frame}
       title="Add a user"
-      run="Add"
+      verb="Add"
       change={user === '' ? null : { kind: 'userAdd', user, hasPassword, roles }}
       password={password}
     >
@@ -111,7 +111,7 @@ function ChangeRoles({ state, user, ...frame }: FormProps & { user: string }) {
     <PreviewedChange
       {...frame}
       title={`Roles of ${user}`}
-      run="Change"
+      verb="Change"
       change={{ kind: 'userRoles', user, grant, revoke }}
     >
       <RoleChoice state={state} chosen={roles} onChange={setRoles} />
@@ -125,7 +125,7 @@ function NewPassword({ user, ...frame }: Frame & { user: string }) {
     <PreviewedChange
       {...frame}
       title={`New password for ${user}`}
-      run="Change"
+      verb="Change"
       change={{ kind: 'userPassword', user }}
       password={password}
     >
@@ -142,7 +142,7 @@ function AddRole(frame: Frame) {
     <PreviewedChange
       {...frame}
       title="Add a role"
-      run="Add"
+      verb="Add"
       change={role === '' || permission === undefined ? null : change}
     >
       <TextField label="Name" maxLength={1024} value={role} onChange={(event) => setRole(event.target.value)} />
@@ -157,7 +157,7 @@ function Grant({ role, ...frame }: Frame & { role: string }) {
     <PreviewedChange
       {...frame}
       title={`A permission for ${role}`}
-      run="Add"
+      verb="Add"
       change={permission ? { kind: 'roleGrant', role, permission } : null}
     >
       {fields}

@@ -4,9 +4,8 @@ import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { FolderView, useFolder } from '../../../actions/backup/folder-view.tsx';
 import { RecipientsField, recipientsIn } from '../../../actions/backup/recipients-field.tsx';
 import { useVerified, VerifiedView } from '../../../actions/backup/verified-view.tsx';
-import { WhyField } from '../../../actions/why-field.tsx';
-import { WorkDialog } from '../../../actions/work-dialog.tsx';
-import { engine } from '../../../state/connection.ts';
+import { ChangeDialog } from '../../../actions/change-dialog.tsx';
+import { calls } from '../../../state/calls.ts';
 import { CheckField } from '../../../ui/check-field.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';
 import { formatDateTime } from '../../../words/format.ts';
@@ -18,7 +17,6 @@ export function BackupDialog(props: { cluster: ClusterView; generations?: number
   const [named, setFile] = useState(() => fileNameFor(cluster.name));
   const [force, setForce] = useState(false);
   const [from, setFrom] = useState(String(generations?.[0] ?? ''));
-  const [why, setWhy] = useState('');
   const [keys, setKeys] = useState('');
   const recipients = recipientsIn(keys);
   const isEncrypted = recipients?.length !== 0;
@@ -29,24 +27,18 @@ export function BackupDialog(props: { cluster: ClusterView; generations?: number
   const problem =
     /^[^/\0]{1,200}$/.test(file) && !file.startsWith('.') ? null : 'a file name without "/"; choose its folder above';
   const path = at === null || problem !== null ? null : pathIn(at, file);
+  const content = generations ? { generation: Number(from) } : { asKnownBy: from || null };
   return (
-    <WorkDialog
+    <ChangeDialog
       onClose={onClose}
       title={generations ? `Save earlier data of ${name}` : `Back up ${name}`}
       description={`${generations ? 'It is read from the disks' : 'One node sends it'} while the cluster keeps running.`}
-      run="Back up"
-      mayRun={path !== null && recipients !== null && (!isThere || force)}
-      call={() =>
-        engine().backups.take({
-          clusterId,
-          path: path ?? '',
-          force,
-          ...(generations ? { generation: Number(from) } : { asKnownBy: from || null }),
-          recipients: recipients ?? [],
-          why: why.trim() === '' ? null : why.trim(),
-        })
-      }
-      proof={path !== null && !isEncrypted && <Proof path={path} />}
+      verb="Back up"
+      asksWhy
+      mayRun={!isThere || force}
+      order={path === null || recipients === null ? null : { clusterId, path, force, recipients, ...content }}
+      run={(order, { why }) => calls.backups.take.call({ ...order, why })}
+      result={() => path !== null && !isEncrypted && <Proof path={path} />}
     >
       <FolderView folder={folder} />
       <TextField
@@ -76,8 +68,7 @@ export function BackupDialog(props: { cluster: ClusterView; generations?: number
         onChange={(event) => setFrom(event.target.value)}
       />
       <RecipientsField value={keys} onChange={setKeys} />
-      <WhyField value={why} onChange={setWhy} />
-    </WorkDialog>
+    </ChangeDialog>
   );
 }
 

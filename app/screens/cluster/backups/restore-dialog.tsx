@@ -1,108 +1,80 @@
 /** Restores a cluster in place: what would change, a typed confirmation, then the progress. */
-import { skipToken, useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
 import type { RestorePreview, RestoreSource } from '../../../../electron/contract/restore.ts';
-import { SourcePicker, SourceProgress, useBackupSource } from '../../../actions/backup/backup-source.tsx';
+import { OfferKey, SourcePicker, SourceProgress, useBackupSource } from '../../../actions/backup/backup-source.tsx';
+import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { InOrder } from '../../../actions/in-order.tsx';
-import { WorkDialog } from '../../../actions/work-dialog.tsx';
+import type { ClusterDialogProps } from '../../../actions/requests.ts';
 import { calls } from '../../../state/calls.ts';
-import { engine } from '../../../state/connection.ts';
-import { Busy } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
-import { FailureNote } from '../../../ui/failure-note.tsx';
 import { Objections } from '../../../ui/objections.tsx';
-import { useConfirmation } from './confirmation.tsx';
-
-interface Opened {
-  readonly cluster: ClusterView;
-  readonly onClose: () => void;
-}
 
 /** `file`: the backup that is selected at first. Without it, that of an unfinished restore is. */
-export function RestoreFileDialog({ cluster, onClose, file }: Opened & { file?: string }) {
+export function RestoreFileDialog({ cluster, onClose, file }: ClusterDialogProps & { file?: string }) {
   const unfinished = cluster.remedies?.find(({ command }) => command)?.command;
   const chosen = useBackupSource(file ?? (unfinished?.kind === 'restore' ? unfinished.file : undefined));
   const { path, picked } = chosen;
   const source = path === null ? null : ({ kind: 'backup', path, name: picked?.from } as const);
   return (
-    <RestoreDialog {...{ cluster, onClose, source }} title={`Restore a backup into ${cluster.name}`} run="Restore">
-      {(reset, failure) =>
-        picked === null ? (
-          <SourcePicker source={chosen} />
-        ) : (
-          <>
-            <p className="flex items-center gap-3">
-              <code className="min-w-0 flex-1 font-mono text-xs [overflow-wrap:anywhere]">{picked.from}</code>
-              <Button
-                size="sm"
-                onClick={() => {
-                  reset();
-                  chosen.pick(null);
-                }}
-              >
-                Select another file
-              </Button>
-            </p>
-            <SourceProgress source={chosen} failure={failure} />
-          </>
-        )
-      }
+    <RestoreDialog
+      {...{ cluster, onClose, source }}
+      title={`Restore a backup into ${cluster.name}`}
+      verb="Restore"
+      wayOut={() => <OfferKey source={chosen} />}
+    >
+      {picked === null ? (
+        <SourcePicker source={chosen} />
+      ) : (
+        <>
+          <p className="flex items-center gap-3">
+            <code className="min-w-0 flex-1 font-mono text-xs [overflow-wrap:anywhere]">{picked.from}</code>
+            <Button size="sm" onClick={() => chosen.pick(null)}>
+              Select another file
+            </Button>
+          </p>
+          <SourceProgress source={chosen} />
+        </>
+      )}
     </RestoreDialog>
   );
 }
 
-export function GoBackDialog({ cluster, onClose, generation }: Opened & { generation: number }) {
+export function GoBackDialog({ cluster, onClose, generation }: ClusterDialogProps & { generation: number }) {
   const source = { kind: 'setAside', generation } as const;
   return (
     <RestoreDialog
       {...{ cluster, onClose, source }}
       title={`Go back to earlier data of ${cluster.name}`}
-      run="Go back"
+      verb="Go back"
     />
   );
 }
 
 function RestoreDialog(
-  props: Opened & {
+  props: ClusterDialogProps & {
     /** null: not selected yet. */
     source: RestoreSource | null;
     title: string;
-    run: string;
-    /** Selects the source. It gets a function that takes the confirmation back, and why the preview has failed. */
-    children?: (reset: () => void, failure: Error | null) => ReactNode;
+    verb: string;
+    wayOut?: () => ReactNode;
+    children?: ReactNode;
   },
 ) {
-  const { clusterId, name } = props.cluster;
-  const request = props.source && { clusterId, source: props.source };
-  const {
-    data: preview,
-    error,
-    isFetching,
-  } = useQuery(calls.restores.preview.queryOptions({ input: request ?? skipToken }));
-  const confirmation = useConfirmation(name, 'its data is replaced');
-  const isPossible = preview?.refusals.length === 0;
+  const { cluster, source, ...dialog } = props;
   return (
-    <WorkDialog
-      onClose={props.onClose}
+    <ChangeDialog
+      {...dialog}
       size="lg"
-      title={props.title}
       description="The cluster keeps its hosts, ports and certificates. Its present data is set aside, not deleted."
-      run={props.run}
       look="dangerSolid"
-      mayRun={isPossible && confirmation.isGiven}
-      call={() =>
-        request === null
-          ? Promise.reject(new Error('nothing is selected'))
-          : engine().restores.run({ ...request, ...confirmation.order, consent: preview?.consent })
+      confirm={{ name: cluster.name, that: 'its data is replaced' }}
+      asksWhy
+      order={source && { clusterId: cluster.clusterId, source }}
+      preview={{ ask: calls.restores.preview.call, show: (preview) => <PreviewView preview={preview} /> }}
+      run={(order, { shown: { consent }, confirmName, why }) =>
+        calls.restores.run.call({ ...order, consent, confirmName, why })
       }
-    >
-      {props.children?.(confirmation.reset, error)}
-      {isFetching && <Busy>Comparing with {name}. Nothing is changed…</Busy>}
-      <FailureNote failure={error} />
-      {preview && <PreviewView preview={preview} />}
-      {isPossible && confirmation.fields}
-    </WorkDialog>
+    />
   );
 }
 

@@ -10,11 +10,10 @@ import {
   describeSchedule,
   takesBackups,
 } from '../../../../electron/contract/scheduled-backups.ts';
+import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { openClusterDialog } from '../../../actions/requests.ts';
-import { WorkDialog } from '../../../actions/work-dialog.tsx';
-import { formatRoute } from '../../../route/route.ts';
+import { NotApplied } from '../../../actions/rollout/apply.tsx';
 import { calls, perOccasion } from '../../../state/calls.ts';
-import { engine } from '../../../state/connection.ts';
 import { Busy } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
@@ -59,23 +58,19 @@ export function ScheduledCard({ cluster }: { cluster: ClusterView }) {
       <div className="flex items-center gap-2">
         <p className="min-w-0 flex-1 text-dim [overflow-wrap:anywhere]">
           {isOn ? `In effect: ${describeInEffect(backups)}.` : 'They are off.'}
-          {!isOn && !notApplied && ' Set “Backup every” to 6h, for example, and apply the plan.'}
           {isOn && found?.backups.length === 0 && ' None was found yet.'}
         </p>
-        <Button needsEngine look={isOn ? 'plain' : 'primary'} onClick={() => openClusterDialog('settings', clusterId)}>
+        <Button
+          needsEngine
+          look={isOn ? 'plain' : 'primary'}
+          onClick={() => openClusterDialog('backupSchedule', clusterId)}
+        >
           {isOn ? 'How often…' : 'Turn on…'}
         </Button>
         {opener('Store and encryption…', { dialog: 'store' })}
         {isOn && opener('Test…', { dialog: 'test' })}
       </div>
-      {notApplied && (
-        <p className="mt-2 [overflow-wrap:anywhere]">
-          <span className="font-medium text-warn">Not yet applied:</span> {describeSchedule(notApplied)}.{' '}
-          <a className="text-accent underline" href={formatRoute({ screen: 'cluster', clusterId, tab: 'settings' })}>
-            Review the plan
-          </a>
-        </p>
-      )}
+      {notApplied && <NotApplied clusterId={clusterId} what={describeSchedule(notApplied)} />}
       {cluster.cautions
         ?.filter(({ kind }) => kind === 'backupFolder')
         .map(({ cause, nextStep }) => (
@@ -133,14 +128,15 @@ export function ScheduledCard({ cluster }: { cluster: ClusterView }) {
       {open?.dialog === 'save' && <SaveDialog name={open.name} onClose={onClose} />}
       {open?.dialog === 'restore' && <RestoreFileDialog cluster={cluster} file={open.name} onClose={onClose} />}
       {open?.dialog === 'test' && (
-        <WorkDialog
+        <ChangeDialog
           onClose={onClose}
           title={`Test the backups of ${cluster.name}`}
-          run="Test"
-          call={() => engine().backups.test({ clusterId })}
+          verb="Test"
+          order={{ clusterId }}
+          run={(order) => calls.backups.test.call(order)}
         >
           <p>A node takes a scheduled backup now, sends it to the store if there is one, and reads it back.</p>
-        </WorkDialog>
+        </ChangeDialog>
       )}
     </Card>
   );

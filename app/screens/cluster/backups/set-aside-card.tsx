@@ -3,18 +3,16 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { formatBytes, listed } from '../../../../cluster-node/contract/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { WorkDialog } from '../../../actions/work-dialog.tsx';
+import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { isRunning, useOperations } from '../../../live/operations.ts';
 import { calls, perOccasion } from '../../../state/calls.ts';
-import { engine } from '../../../state/connection.ts';
 import { Busy } from '../../../ui/busy.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { WorkRow } from '../../../ui/work-row.tsx';
 import { formatDateTime } from '../../../words/format.ts';
-import { useConfirmation } from './confirmation.tsx';
-import { GoBackDialog } from './restore-dialog.tsx';
 import { BackupDialog } from './backup-dialog.tsx';
+import { GoBackDialog } from './restore-dialog.tsx';
 
 export function SetAsideCard({ cluster }: { cluster: ClusterView }) {
   const { clusterId } = cluster;
@@ -90,24 +88,20 @@ export function SetAsideCard({ cluster }: { cluster: ClusterView }) {
 }
 
 function DeleteDialog(props: { cluster: ClusterView; generations: number[]; onClose: () => void }) {
-  const {
-    cluster: { clusterId, name },
-    onClose,
-  } = props;
+  const { clusterId, name } = props.cluster;
   // Those that were listed when the dialog opened.
   const [generations] = useState(props.generations);
-  const confirmation = useConfirmation(name, 'it is deleted');
   return (
-    <WorkDialog
-      onClose={onClose}
+    <ChangeDialog
+      onClose={props.onClose}
       title={`Delete the data that was set aside in ${name}`}
       description="The present data stays, and the cluster keeps running. You cannot go back afterwards."
-      run="Delete"
+      verb="Delete"
       look="dangerSolid"
-      mayRun={confirmation.isGiven}
-      call={() => engine().restores.deleteSetAside({ clusterId, generations, ...confirmation.order })}
-    >
-      {confirmation.fields}
-    </WorkDialog>
+      confirm={{ name, that: 'it is deleted' }}
+      asksWhy
+      order={{ clusterId, generations }}
+      run={(order, { confirmName, why }) => calls.restores.deleteSetAside.call({ ...order, confirmName, why })}
+    />
   );
 }

@@ -5,9 +5,8 @@ import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { KEEP_FORMS, readKeep, showKeep } from '../../../../electron/contract/scheduled-backups.ts';
 import { RecipientsField, recipientsIn } from '../../../actions/backup/recipients-field.tsx';
 import { loginOf, NO_LOGIN, S3Fields, type TypedLogin } from '../../../actions/backup/s3-fields.tsx';
-import { WhyField } from '../../../actions/why-field.tsx';
-import { WorkDialog } from '../../../actions/work-dialog.tsx';
-import { engine } from '../../../state/connection.ts';
+import { ChangeDialog } from '../../../actions/change-dialog.tsx';
+import { calls } from '../../../state/calls.ts';
 import { TextField } from '../../../ui/field.tsx';
 
 export function StoreDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () => void }) {
@@ -18,7 +17,6 @@ export function StoreDialog({ cluster, onClose }: { cluster: ClusterView; onClos
   const [typed, setTyped] = useState<TypedLogin>(
     before?.kind === 's3' ? { ...NO_LOGIN, ...before, ca: before.ca ?? '' } : NO_LOGIN,
   );
-  const [why, setWhy] = useState('');
   const [keep, recipients] = [readKeep(ages), recipientsIn(keys)];
   const location = place.trim().replace(/\/+$/, '');
   const isS3 = /^https?:/.test(location);
@@ -30,24 +28,23 @@ export function StoreDialog({ cluster, onClose }: { cluster: ClusterView; onClos
           isS3 ? { kind: 's3', url: location, ...login } : { kind: 'folder', path: location },
         );
   return (
-    <WorkDialog
+    <ChangeDialog
       onClose={onClose}
       size="lg"
       title={`Scheduled backups of ${cluster.name}`}
       description="The running nodes take this over without a restart. Test the backups afterwards."
-      run="Save"
+      verb="Save"
       mayRun={keep !== null && recipients !== null && store?.success !== false}
-      call={() =>
-        engine().backups.configure({
-          clusterId: cluster.clusterId,
-          keep,
-          recipients: recipients?.length ? recipients : null,
-          store: store?.data ?? null,
-          ...(isS3 && secretKey !== '' && { secretKey }),
-          ...(isS3 && sessionToken && { sessionToken }),
-          why: why.trim() || null,
-        })
-      }
+      asksWhy
+      order={{
+        clusterId: cluster.clusterId,
+        keep,
+        recipients: recipients?.length ? recipients : null,
+        store: store?.data ?? null,
+        ...(isS3 && secretKey !== '' && { secretKey }),
+        ...(isS3 && sessionToken && { sessionToken }),
+      }}
+      run={(order, { why }) => calls.backups.configure.call({ ...order, why })}
     >
       <TextField
         label="Keep"
@@ -72,7 +69,6 @@ export function StoreDialog({ cluster, onClose }: { cluster: ClusterView; onClos
           {...(before?.kind === 's3' && { secretHint: 'Empty: as before.' })}
         />
       )}
-      <WhyField value={why} onChange={setWhy} />
-    </WorkDialog>
+    </ChangeDialog>
   );
 }

@@ -1,6 +1,5 @@
 import { SourcePicker, SourceProgress, useBackupSource } from '../../../actions/backup/backup-source.tsx';
 import { useVerified, VerifiedView } from '../../../actions/backup/verified-view.tsx';
-import { Button } from '../../../ui/button.tsx';
 import { Dialog } from '../../../ui/dialog.tsx';
 
 /** `file`: the name or path of the backup to verify. Without it, the operator selects one. */
@@ -13,7 +12,7 @@ export function VerifyDialog({ onClose, file }: { onClose: () => void; file?: st
       onClose={onClose}
       title="Verify a backup"
       description={file ?? 'Select a backup of Synod, or a snapshot of etcd.'}
-      footer={<Button onClick={onClose}>Close</Button>}
+      buttons={[{ label: 'Close', onClick: onClose }]}
     >
       <div className="grid gap-3">
         {file === undefined && <SourcePicker source={source} />}

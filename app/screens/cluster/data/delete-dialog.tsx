@@ -1,51 +1,36 @@
 import { useState } from 'react';
 import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { type ChangedCluster, ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { calls } from '../../../state/calls.ts';
-import { TextField } from '../../../ui/field.tsx';
 import { formatCount } from '../../../words/format.ts';
-import { ChangeDialog, type ChangedCluster, IF_UNCHANGED } from './change-dialog.tsx';
 import type { SeenKey } from './key-detail.tsx';
-import { readAgain } from './read-again.ts';
-import { useChange } from './use-change.ts';
+import { keyChange, readAgain } from './read-again.ts';
 
 export type DeleteTarget = SeenKey & ChangedCluster;
 
 /** Keeps the `target` from when it was opened, even if the screen behind it changes. */
 export function DeleteDialog(props: { target: DeleteTarget; onClose: () => void }) {
   const [target] = useState(props.target);
-  const { clusterId, clusterName, key, seen } = target;
-  const [typed, setTyped] = useState('');
-  const deletion = useChange(
-    { title: `Delete the key ${key}`, clusterName },
-    calls.kv.delete.mutationOptions({
-      onSuccess: props.onClose,
-      onSettled: (_, error) => error === null && readAgain(),
-    }),
-  );
+  const { clusterId, key, seen } = target;
   return (
     <ChangeDialog
+      {...keyChange}
       cluster={target}
-      change={deletion}
-      promise={IF_UNCHANGED}
       onClose={props.onClose}
-      title="Delete a key"
-      run="Delete"
+      title={`Delete the key ${key}`}
+      verb="Delete"
       look="dangerSolid"
-      mayRun={typed === key}
-      onRun={(why) => deletion.mutate({ clusterId, key, seenRevision: seen.modRevision, confirmKey: typed, why })}
+      confirm={{ name: key, called: 'the key' }}
+      order={{ clusterId, key, seenRevision: seen.modRevision }}
+      run={(order, { confirmName: confirmKey, why }) =>
+        calls.kv.delete.call({ ...order, confirmKey, why }).then(readAgain)
+      }
     >
       <p>
         <b className="font-mono [overflow-wrap:anywhere]">{key}</b>, {formatBytes(seen.valueBytes)}, as written at
         revision {formatCount(seen.modRevision)}. Its last value can still be read and brought back until the history is
         compacted.
       </p>
-      <TextField
-        label="Type the key to confirm"
-        className="[&>input]:font-mono"
-        problem={key.startsWith(typed) ? null : 'This is a different key.'}
-        value={typed}
-        onChange={(event) => setTyped(event.target.value)}
-      />
     </ChangeDialog>
   );
 }

@@ -17,3 +17,10 @@ export function readAgain(): void {
 export function every(ms: number): (query: { state: { data: unknown; error: Error | null } }) => number | false {
   return ({ state }) => (state.data === undefined && state.error !== null ? false : ms);
 }
+
+/** Shared by the dialogs that write a key. */
+export const keyChange = {
+  note: 'Refused if the key has changed since you read it.',
+  testId: 'key-change',
+  asksWhy: true,
+};

@@ -2,17 +2,16 @@
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { type KeyValue, MAX_STORED_BYTES } from '../../../../electron/contract/kv.ts';
+import { type ChangedCluster, ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { calls } from '../../../state/calls.ts';
-import { failureOf } from '../../../state/failure.ts';
 import { Button } from '../../../ui/button.tsx';
+import { FailureNote } from '../../../ui/failure-note.tsx';
 import { TextField } from '../../../ui/field.tsx';
 import { formatCount } from '../../../words/format.ts';
-import { ChangeDialog, type ChangedCluster, IF_UNCHANGED } from './change-dialog.tsx';
 import { base64OfDraft, draftOf } from './draft.ts';
 import { keyProblem } from './key-problem.ts';
-import { readAgain } from './read-again.ts';
+import { keyChange, readAgain } from './read-again.ts';
 import { latest } from './reading.ts';
-import { useChange } from './use-change.ts';
 import { problemOf, ValueField } from './value-field.tsx';
 import { ValueView } from './value-view.tsx';
 
@@ -30,22 +29,7 @@ export function WriteDialog(props: { target: WriteTarget; onClose: () => void; o
   const [key, setKey] = useState(target.key);
   const [seen, setSeen] = useState(target.seen);
   const [value, setValue] = useState(() => draftOf(target.seen?.value ?? ''));
-  const put = useChange(
-    { title: `Write the key ${key}`, clusterName },
-    calls.kv.put.mutationOptions({
-      onSuccess: (_, order) => props.onWritten(order.key),
-      onSettled: (_, error) => error === null && readAgain(),
-    }),
-  );
-  const look = useMutation(
-    calls.kv.get.mutationOptions({
-      onSuccess: ({ found }) => {
-        setSeen(found);
-        put.reset();
-      },
-    }),
-  );
-  const refusal = put.error && failureOf(put.error).kind;
+  const look = useMutation(calls.kv.get.mutationOptions({ onSuccess: ({ found }) => setSeen(found) }));
   const isNew = target.seen === null;
   const isGone = target.seen !== null && seen === null;
   const isOther = seen !== null && seen.modRevision !== target.seen?.modRevision;
@@ -53,29 +37,35 @@ export function WriteDialog(props: { target: WriteTarget; onClose: () => void; o
   return (
     <ChangeDialog
       cluster={target}
-      change={{ isPending: put.isPending || look.isPending, error: look.error ?? put.error }}
-      promise={IF_UNCHANGED}
+      {...keyChange}
       size="lg"
       onClose={props.onClose}
-      title={isNew ? `New key in ${clusterName}` : <span className="font-mono [overflow-wrap:anywhere]">{key}</span>}
-      note={seen === null ? undefined : `as written at revision ${formatCount(seen.modRevision)}`}
-      run={isOther ? `Overwrite revision ${formatCount(seen.modRevision)}` : 'Write'}
+      title={isNew ? `New key in ${clusterName}` : `Write the key ${key}`}
+      description={seen && `${clusterName} · as written at revision ${formatCount(seen.modRevision)}`}
+      verb={isOther ? `Overwrite revision ${formatCount(seen.modRevision)}` : 'Write'}
       look={isOther ? 'dangerSolid' : 'primary'}
-      mayRun={problemOf(value) === null && keyProblem(key) === null && key !== ''}
-      onRun={(why) => {
+      mayRun={problemOf(value) === null && keyProblem(key) === null && key !== '' && !look.isPending}
+      order={{ clusterId, key, seenRevision: seen?.modRevision ?? 0 }}
+      run={async (order, { why }) => {
         look.reset();
-        put.mutate({ clusterId, key, value: base64OfDraft(value), why, seenRevision: seen?.modRevision ?? 0 });
+        await calls.kv.put.call({ ...order, value: base64OfDraft(value), why });
+        readAgain();
+        return order.key;
       }}
+      onDone={props.onWritten}
+      wayOut={({ kind }, onSuccess) =>
+        (kind === 'changedSince' || kind === 'changeUnknown') && (
+          <Button
+            needsEngine
+            className="justify-self-start"
+            onClick={() => look.mutate({ clusterId, key, ...latest, valueBytesUpTo: MAX_STORED_BYTES }, { onSuccess })}
+          >
+            Show the current value
+          </Button>
+        )
+      }
     >
-      {(refusal === 'changedSince' || refusal === 'changeUnknown') && (
-        <Button
-          needsEngine
-          className="justify-self-start"
-          onClick={() => look.mutate({ clusterId, key, ...latest, valueBytesUpTo: MAX_STORED_BYTES })}
-        >
-          Show the current value
-        </Button>
-      )}
+      <FailureNote failure={look.error} />
       {isOther && (
         <section aria-label="Current value" className="grid gap-2 rounded-lg border border-warn/50 bg-warnwash p-3">
           <h3 className="font-medium">Current value, written at revision {formatCount(seen.modRevision)}</h3>

@@ -1,16 +1,16 @@
 /** One drill: its file in the editor, the way to run it, and the simulator's prediction beside it. */
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { lazy, Suspense, useEffect, useEffectEvent, useRef, useState } from 'react';
-import type { LibraryDrill } from '../../../../electron/contract/drills.ts';
+import type { GivenDrill, LibraryDrill } from '../../../../electron/contract/drills.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { labelTargets } from '../../../../electron/contract/targets.ts';
+import { changeDrafts, draftOf, openNewDraft, setDraft } from '../../../actions/drills/drafts.ts';
 import { useHosts } from '../../../live/fleet.ts';
 import { calls, queryClient } from '../../../state/calls.ts';
 import { failureOf } from '../../../state/failure.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { changeDrafts, draftOf, openNewDraft, setDraft } from '../../../actions/drills/drafts.ts';
 import { DrillForm, readSeeds, type Seeds } from './drill-form.tsx';
 import { PredictionCard } from './prediction.tsx';
 import { useCheck } from './use-check.ts';
@@ -43,8 +43,11 @@ export function DrillDesk(props: {
   const inEditor = useRef(text);
   const [randomSeed] = useState(() => Date.now() % RANDOM_SEEDS);
   const { seed, runs } = readSeeds(props.seeds, randomSeed);
-  const given = { clusterId: cluster.clusterId, text, source: SOURCE, seed: seed ?? randomSeed };
+  // The first measurement is kept, so that preview, prediction and verdict have the same limits.
+  const [latencies, setLatencies] = useState<GivenDrill['latencies']>();
+  const given = { clusterId: cluster.clusterId, text, source: SOURCE, seed: seed ?? randomSeed, latencies };
   const check = useCheck(given, cluster);
+  if (latencies === undefined && check.preview?.latencies) setLatencies(check.preview.latencies);
   const { data: grammar } = useQuery(calls.drills.grammar.queryOptions());
   const hosts = useHosts().map(({ name }) => name);
   const relist = () => queryClient.invalidateQueries({ queryKey: calls.drills.list.key() });

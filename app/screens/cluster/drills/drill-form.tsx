@@ -1,15 +1,16 @@
 /** Starts a drill on the cluster, with the consent that its steps need. */
-import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
-import { type GivenDrill, MAX_REPEATS, MAX_SEED, type DrillPreview } from '../../../../electron/contract/drills.ts';
+import { type DrillPreview, type GivenDrill, MAX_REPEATS, MAX_SEED } from '../../../../electron/contract/drills.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { WhyField } from '../../../actions/why-field.tsx';
-import { Button } from '../../../ui/button.tsx';
-import { CheckField } from '../../../ui/check-field.tsx';
-import { FailureNote } from '../../../ui/failure-note.tsx';
-import { TextField } from '../../../ui/field.tsx';
-import { DrillPreviewView } from './drill-preview.tsx';
+import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { startSeries } from '../../../actions/drills/series.ts';
+import type { ClusterDialogProps } from '../../../actions/requests.ts';
+import { calls } from '../../../state/calls.ts';
+import { Button } from '../../../ui/button.tsx';
+import { TextField } from '../../../ui/field.tsx';
+import { Objections } from '../../../ui/objections.tsx';
+import { Sentences } from '../../../ui/sentences.tsx';
+import { DrillPreviewView } from './drill-preview.tsx';
 import type { Check } from './use-check.ts';
 
 /** As typed. "": a random seed; one run. */
@@ -37,60 +38,11 @@ export function DrillForm(props: {
 }) {
   const { cluster, given, seeds, onSeeds } = props;
   const { preview, isCurrent } = props.check;
-  const [why, setWhy] = useState('');
-  // Consent counts only for the text for which it was given.
-  const noConsent = { text: given.text, mayStopWrites: false, allowCommands: false, confirmName: '' };
-  const [agreed, setAgreed] = useState(noConsent);
-  const consent = agreed.text === given.text ? agreed : noConsent;
+  const [isAsking, setAsking] = useState(false);
   const { seed, runs } = readSeeds(seeds, given.seed);
-  const start = useMutation({
-    mutationFn: () => startSeries({ ...given, ...consent, why: why.trim() || null }, runs ?? 1),
-  });
-  const commands = commandsOf(preview);
-  const mayRun =
-    isCurrent &&
-    seed !== null &&
-    runs !== null &&
-    preview?.refusals.length === 0 &&
-    (commands.length === 0 || consent.allowCommands) &&
-    (preview.stopsWrites === null || consent.mayStopWrites) &&
-    (preview.deletesData === null || consent.confirmName === cluster.name);
+  const mayRun = isCurrent && seed !== null && runs !== null && preview?.refusals.length === 0;
   return (
     <div className="grid content-start gap-3">
-      {commands.length > 0 && (
-        <div className="grid gap-2" data-testid="drill-commands">
-          {commands.map(([label, command]) => (
-            <div key={label} className="text-xs">
-              <p className="text-dim">{label}:</p>
-              <pre className="mt-1 rounded-md border border-line bg-bg px-2 py-1 font-mono whitespace-pre-wrap [font-variant-ligatures:none] [overflow-wrap:anywhere]">
-                {command}
-              </pre>
-            </div>
-          ))}
-          <CheckField
-            label="Allow these commands"
-            hint="They run with the rights of your login. Synod cannot tell what they do."
-            checked={consent.allowCommands}
-            disabled={!isCurrent}
-            onChange={(allowCommands) => setAgreed({ ...consent, allowCommands })}
-          />
-        </div>
-      )}
-      {preview?.stopsWrites && (
-        <CheckField
-          label="Accept that writes stop"
-          hint={preview.stopsWrites}
-          checked={consent.mayStopWrites}
-          onChange={(mayStopWrites) => setAgreed({ ...consent, mayStopWrites })}
-        />
-      )}
-      {preview?.deletesData && (
-        <TextField
-          label={`${preview.deletesData} Type ${cluster.name} to confirm`}
-          value={consent.confirmName}
-          onChange={(event) => setAgreed({ ...consent, confirmName: event.target.value })}
-        />
-      )}
       <div className="grid grid-cols-[6rem_3.5rem_minmax(0,1fr)] items-start gap-2">
         <TextField
           label="Seed"
@@ -108,31 +60,105 @@ export function DrillForm(props: {
           onChange={(event) => onSeeds({ ...seeds, runs: event.target.value })}
           problem={runs === null ? `1 to ${MAX_REPEATS}` : null}
         />
-        <WhyField value={why} onChange={setWhy} />
-      </div>
-      <div className="flex items-center gap-3">
+
         <Button
           needsEngine
           look="fault"
+          className="mt-5 max-w-full justify-self-end"
           data-testid="drill-run"
-          disabled={!mayRun || start.isPending}
-          onClick={() => start.mutate()}
+          disabled={!mayRun}
+          onClick={() => setAsking(true)}
         >
-          Run on {cluster.name}
+          <span className="truncate">Run on {cluster.name}…</span>
         </Button>
-        {runs !== null && runs > 1 && (
-          <p className="text-xs text-faint">{runs} times, each with the next seed, until one does not pass.</p>
-        )}
       </div>
-      <FailureNote failure={start.error} />
       {preview !== null && <DrillPreviewView preview={preview} />}
+      {isAsking && <DrillDialog {...{ cluster, given }} runs={runs ?? 1} onClose={() => setAsking(false)} />}
     </div>
   );
 }
 
+function DrillDialog({
+  cluster: { name },
+  given,
+  runs,
+  onClose,
+}: ClusterDialogProps & { given: GivenDrill; runs: number }) {
+  const repeats = runs > 1 ? ` It runs ${runs} times, each with the next seed, until one does not pass.` : '';
+  return (
+    <ChangeDialog
+      onClose={onClose}
+      size="lg"
+      title={`Run a drill on ${name}`}
+      description={`Its faults are real, and the cluster's own clients feel them too.${repeats}`}
+      verb="Run the drill"
+      look="faultSolid"
+      testId="preview-run"
+      asksWhy
+      order={given}
+      preview={{
+        ask: calls.drills.check.call,
+        follows: 'cluster',
+        show: (preview) => <Consequences preview={preview} />,
+        terms: (preview) => ({
+          title: `Run ${preview.name} on ${name}`,
+          accept: [
+            commandsOf(preview).length > 0 && {
+              label: 'Allow these commands',
+              hint: 'They run with the rights of your login. Synod cannot tell what they do.',
+            },
+            preview.stopsWrites !== null && { label: 'Accept that writes stop' },
+          ],
+          confirm: preview.deletesData !== null && { name, that: 'a node is deleted' },
+          ...(preview.stopsWrites !== null && { verb: 'Run the drill and stop writes', look: 'dangerSolid' }),
+        }),
+      }}
+      run={(order, { shown, confirmName, why }) => {
+        const agreed = { mayStopWrites: shown.stopsWrites !== null, allowCommands: commandsOf(shown).length > 0 };
+        return startSeries({ ...order, ...agreed, confirmName, why }, runs);
+      }}
+    />
+  );
+}
+
+function Consequences({ preview }: { preview: DrillPreview }) {
+  const { steps, effects, expects, aborts, stopsWrites, deletesData } = preview;
+  return (
+    <>
+      <Objections {...preview} />
+      <Sentences tone="danger" items={[stopsWrites, deletesData].filter((text) => text !== null)} />
+      {commandsOf(preview).map(([label, command]) => (
+        <div key={label} className="text-xs">
+          <p className="text-dim">{label}:</p>
+          <pre className="mt-1 rounded-md border border-line bg-bg px-2 py-1 font-mono whitespace-pre-wrap [font-variant-ligatures:none] [overflow-wrap:anywhere]">
+            {command}
+          </pre>
+        </div>
+      ))}
+
+      <ol aria-label="Steps" className="rounded-lg border border-line bg-bg [overflow-wrap:anywhere]">
+        {steps.map((step) => (
+          <li key={step} className="grid grid-cols-[2fr_3fr] gap-3 border-line px-3 py-1.5 not-first:border-t">
+            <span className="font-medium">{step}</span>
+            {effects?.find((one) => one.step === step)?.text}
+          </li>
+        ))}
+      </ol>
+      <dl className="grid grid-cols-[max-content_1fr] gap-x-4 gap-y-1 [&>dd]:text-dim [&>dt]:font-medium">
+        <dt>Passes with</dt>
+        <dd>{expects.join(' · ')}</dd>
+        <dt>Aborted if</dt>
+        <dd>{aborts.join(', or ')}</dd>
+        <dt>To undo</dt>
+        <dd>Stop the drill. It heals its faults whenever it ends.</dd>
+      </dl>
+    </>
+  );
+}
+
 /** Each command with a label that says where and when it runs. */
-function commandsOf(preview: DrillPreview | null | undefined): (readonly [string, string])[] {
-  const { stepCommands = [], commands = [] } = preview ?? {};
+function commandsOf(preview: DrillPreview): (readonly [string, string])[] {
+  const { stepCommands = [], commands = [] } = preview;
   return [
     ...stepCommands.flatMap(({ on, run, undo }, at) => [
       [`Command ${at + 1} runs on ${on}`, run] as const,

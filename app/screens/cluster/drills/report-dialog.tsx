@@ -2,7 +2,6 @@
 import { useQuery } from '@tanstack/react-query';
 import type { DrillPage, DrillReport } from '../../../../electron/contract/drills.ts';
 import { calls } from '../../../state/calls.ts';
-import { Button } from '../../../ui/button.tsx';
 import { Dialog } from '../../../ui/dialog.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { saveFile } from '../../../ui/save-file.ts';
@@ -33,21 +32,23 @@ export function ReportDialog(props: {
           .filter(Boolean)
           .join(' · ')
       }
-      footer={
-        value && (
-          <>
-            <Button className="mr-auto" onClick={() => props.onRepeat(value.report)}>
-              Repeat with this seed…
-            </Button>
-            <Button onClick={() => saveFile(`${file}.json`, JSON.stringify(report, null, 2), 'application/json')}>
-              Save as JSON
-            </Button>
-            {junit && <Button onClick={() => saveFile(`${file}.xml`, junit, 'application/xml')}>Save as JUnit</Button>}
-            <Button look="primary" onClick={() => saveFile(`${file}.html`, value.page.html, 'text/html')}>
-              Save as page
-            </Button>
-          </>
-        )
+      buttons={
+        value && [
+          { label: 'Repeat with this seed…', isAside: true, onClick: () => props.onRepeat(value.report) },
+          {
+            label: 'Save as JSON',
+            onClick: () => saveFile(`${file}.json`, JSON.stringify(report, null, 2), 'application/json'),
+          },
+          junit !== undefined && {
+            label: 'Save as JUnit',
+            onClick: () => saveFile(`${file}.xml`, junit, 'application/xml'),
+          },
+          {
+            label: 'Save as page',
+            look: 'primary',
+            onClick: () => saveFile(`${file}.html`, value.page.html, 'text/html'),
+          },
+        ]
       }
     >
       <FailureNote failure={error ?? page.error} />

@@ -2,9 +2,10 @@ import { type ChangeEvent, useState } from 'react';
 import { webhookFormats } from '../../../../cluster-node/contract/alert-settings.ts';
 import { formatLabels, receiverKinds } from '../../../../electron/contract/alert-view.ts';
 import { type NewReceiver, newReceiverSchema, SMTP_FORMS } from '../../../../electron/contract/alerts.ts';
+import type { ClusterDialogProps } from '../../../actions/requests.ts';
 import { AreaField, SelectField, TextField } from '../../../ui/field.tsx';
 import { Segmented } from '../../../ui/segmented.tsx';
-import { AlertChangeDialog, type AlertDialogProps } from './alert-dialogs.tsx';
+import { AlertChangeDialog } from './alert-dialogs.tsx';
 
 type Kind = NewReceiver['kind'];
 
@@ -29,7 +30,7 @@ const formats = [
 
 const empty = { name: '', url: '', token: '', header: '', to: '', smtp: '', from: '', user: '', password: '', ca: '' };
 
-export function AddReceiverDialog(props: AlertDialogProps) {
+export function AddReceiverDialog(props: ClusterDialogProps) {
   const [kind, setKind] = useState<Kind>('alertmanager');
   const [typed, setTyped] = useState(empty);
   const [format, setFormat] = useState('');
@@ -53,7 +54,7 @@ export function AddReceiverDialog(props: AlertDialogProps) {
     <AlertChangeDialog
       {...props}
       title={`Add a receiver to ${props.cluster.name}`}
-      run="Add"
+      verb="Add"
       change={parsed.success ? { kind: 'add', receiver: parsed.data } : null}
     >
       <div>

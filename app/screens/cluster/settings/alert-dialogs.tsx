@@ -2,39 +2,29 @@ import { type ReactNode, useState } from 'react';
 import { alertAfterBounds } from '../../../../cluster-node/contract/alerts.ts';
 import type { AlertsView } from '../../../../electron/contract/alert-view.ts';
 import { type AlertChange, consoleUrlSchema, silenceBounds } from '../../../../electron/contract/alerts.ts';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { readDuration } from '../../../../electron/contract/quantities.ts';
-import { WhyField } from '../../../actions/why-field.tsx';
-import { WorkDialog } from '../../../actions/work-dialog.tsx';
-import { engine } from '../../../state/connection.ts';
+import { ChangeDialog } from '../../../actions/change-dialog.tsx';
+import type { ClusterDialogProps } from '../../../actions/requests.ts';
+import { calls } from '../../../state/calls.ts';
 import { SelectField, TextField } from '../../../ui/field.tsx';
-
-export interface AlertDialogProps {
-  readonly cluster: ClusterView;
-  readonly onClose: () => void;
-}
 
 /** `change` null: an input is missing or wrong. */
 export function AlertChangeDialog(
-  props: AlertDialogProps & { title: string; run: string; change: AlertChange | null; children: ReactNode },
+  props: ClusterDialogProps & { title: string; verb: string; change: AlertChange | null; children: ReactNode },
 ) {
-  const { cluster, change, children, ...dialog } = props;
-  const [why, setWhy] = useState('');
-  const changes = change === null ? [] : [change];
+  const { cluster, change, ...dialog } = props;
   return (
-    <WorkDialog
+    <ChangeDialog
       {...dialog}
       description="The nodes follow without a restart."
-      mayRun={change !== null}
-      call={() => engine().alerts.change({ clusterId: cluster.clusterId, changes, why: why.trim() || null })}
-    >
-      {children}
-      <WhyField value={why} onChange={setWhy} />
-    </WorkDialog>
+      asksWhy
+      order={change}
+      run={(order, { why }) => calls.alerts.change.call({ clusterId: cluster.clusterId, changes: [order], why })}
+    />
   );
 }
 
-export function SilenceDialog(props: AlertDialogProps) {
+export function SilenceDialog(props: ClusterDialogProps) {
   const [duration, setDuration] = useState('1h');
   const [hostId, setHostId] = useState('');
   const forMs = readDuration(duration, { ...silenceBounds, step: 1 });
@@ -43,7 +33,7 @@ export function SilenceDialog(props: AlertDialogProps) {
     <AlertChangeDialog
       {...props}
       title={`Silence alerts of ${props.cluster.name}`}
-      run="Silence"
+      verb="Silence"
       change={typeof forMs === 'number' ? { kind: 'silence', forMs, hostId: hostId || null } : null}
     >
       <p>What is still wrong when the silence ends is reported then. The silence of one host never covers an outage.</p>
@@ -64,7 +54,7 @@ export function SilenceDialog(props: AlertDialogProps) {
   );
 }
 
-export function AlertSettingsDialog({ alerts, ...props }: AlertDialogProps & { alerts: AlertsView }) {
+export function AlertSettingsDialog({ alerts, ...props }: ClusterDialogProps & { alerts: AlertsView }) {
   const [after, setAfter] = useState(`${alerts.afterMs / 1000}s`);
   const [url, setUrl] = useState(alerts.consoleUrl ?? '');
   const afterMs = readDuration(after, { ...alertAfterBounds, step: 1 });
@@ -74,7 +64,7 @@ export function AlertSettingsDialog({ alerts, ...props }: AlertDialogProps & { a
     <AlertChangeDialog
       {...props}
       title={`Alerts of ${props.cluster.name}`}
-      run="Change"
+      verb="Change"
       change={typeof afterMs === 'number' && problem === undefined ? { kind: 'configure', afterMs, consoleUrl } : null}
     >
       <TextField

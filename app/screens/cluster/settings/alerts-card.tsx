@@ -84,7 +84,7 @@ export function AlertsCard({ cluster }: { cluster: ClusterView }) {
         <AlertChangeDialog
           {...shared}
           title={`Remove ${asked.name}`}
-          run="Remove"
+          verb="Remove"
           change={{ kind: 'remove', name: asked.name }}
         >
           <p>The nodes send nothing more to it, and its secret is deleted from the hosts.</p>
@@ -94,7 +94,7 @@ export function AlertsCard({ cluster }: { cluster: ClusterView }) {
         <AlertChangeDialog
           {...shared}
           title="End the silence"
-          run="End"
+          verb="End"
           change={{ kind: 'silence', forMs: null, hostId: asked.hostId }}
         >
           <p>What is still wrong is reported at once.</p>

@@ -4,6 +4,7 @@ import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { describeProxy } from '../../../../electron/contract/proxy.ts';
 import { notAppliedOf, settingTexts } from '../../../../electron/contract/settings.ts';
 import { ask, openClusterDialog } from '../../../actions/requests.ts';
+import { NotApplied } from '../../../actions/rollout/apply.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { WorkRow } from '../../../ui/work-row.tsx';
 import { ProxyDialog } from './proxy-dialog.tsx';
@@ -26,7 +27,7 @@ export function Maintenance({ cluster }: { cluster: ClusterView }) {
       title="Settings"
       aside={cluster.quorum.voters > cluster.quorum.size ? 'the cluster keeps running' : 'a restart stops writes'}
     >
-      {notApplied.length > 0 && <p className="mb-2 font-medium text-warn">Not yet applied: {notApplied.join(', ')}.</p>}
+      {notApplied.length > 0 && <NotApplied clusterId={clusterId} what={notApplied.join(', ')} />}
       <ul>
         {mayAbandon && (
           <WorkRow

@@ -1,9 +1,10 @@
 import { type ChangeEvent, useState } from 'react';
 import { EXCEPTION_FORMS, exceptionsIn, newProxySchema } from '../../../../electron/contract/proxy.ts';
+import type { ClusterDialogProps } from '../../../actions/requests.ts';
 import { TextField } from '../../../ui/field.tsx';
-import { AlertChangeDialog, type AlertDialogProps } from './alert-dialogs.tsx';
+import { AlertChangeDialog } from './alert-dialogs.tsx';
 
-export function ProxyDialog(props: AlertDialogProps) {
+export function ProxyDialog(props: ClusterDialogProps) {
   const { proxy: present, name } = props.cluster;
   const { url = '', user = '', except = [] } = present ?? {};
   const [typed, setTyped] = useState({ url, user, except: except.join(', '), password: '' });
@@ -24,7 +25,7 @@ export function ProxyDialog(props: AlertDialogProps) {
     <AlertChangeDialog
       {...props}
       title={`Proxy of ${name}`}
-      run={proxy === null ? 'Remove' : 'Change'}
+      verb={proxy === null ? 'Remove' : 'Change'}
       change={proxy === undefined ? null : { kind: 'proxy', proxy }}
     >
       <p>

@@ -1,40 +1,109 @@
-import { useMutation } from '@tanstack/react-query';
-import { useState } from 'react';
+/** The dialogs that change a cluster's settings, and the one that applies them. */
+import { type ReactNode, useState } from 'react';
+import { timeoutBounds } from '../../../../cluster-node/contract/node-config.ts';
+import type { ConfigureRequest } from '../../../../electron/contract/clusters.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { SettingsFields, settingsChangeOf, type TypedSettings } from '../../../actions/settings-fields.tsx';
+import { readDuration } from '../../../../electron/contract/quantities.ts';
+import { notAppliedOf } from '../../../../electron/contract/settings.ts';
+import { ChangeDialog } from '../../../actions/change-dialog.tsx';
+import { type ClusterDialogProps, openClusterDialog } from '../../../actions/requests.ts';
+import { applyPlan, PLAN_THE_REST, planPreview } from '../../../actions/rollout/apply.tsx';
+import { settingsChangeOf, SettingsFields, type TypedSettings } from '../../../actions/settings-fields.tsx';
 import { calls } from '../../../state/calls.ts';
-import { Button } from '../../../ui/button.tsx';
-import { Dialog } from '../../../ui/dialog.tsx';
-import { FailureNote } from '../../../ui/failure-note.tsx';
+import { TextField } from '../../../ui/field.tsx';
+import { Sentences } from '../../../ui/sentences.tsx';
 
-/** Changes the desired settings. The plan then shows the changes on each host. */
-export function SettingsDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () => void }) {
-  const { clusterId, heartbeatMs, electionTimeoutMs } = cluster;
+export function SettingsDialog(props: ClusterDialogProps) {
   const [typed, setTyped] = useState<TypedSettings>({});
-  const saving = useMutation(calls.clusters.configure.mutationOptions({ onSuccess: onClose }));
   const settings = settingsChangeOf(typed);
-  const save = () => {
-    if (settings !== null) saving.mutate({ clusterId, heartbeatMs, electionTimeoutMs, settings });
-  };
   return (
-    <Dialog
-      open
-      onClose={onClose}
-      title={`Settings of ${cluster.name}`}
-      description="This changes no host yet. The plan will show the changes; applying it restarts the nodes one by one, unless only names change."
-      footer={
-        <>
-          <Button onClick={onClose}>Cancel</Button>
-          <Button needsEngine look="primary" disabled={settings === null} onClick={save}>
-            Save
-          </Button>
-        </>
+    <SaveThenApply {...props} title={`Settings of ${props.cluster.name}`} change={settings && { settings }}>
+      <SettingsFields before={props.cluster.settings ?? {}} typed={typed} onChange={setTyped} />
+    </SaveThenApply>
+  );
+}
+
+export function BackupScheduleDialog(props: ClusterDialogProps) {
+  const { name, settings: before = {} } = props.cluster;
+  const [typed, setTyped] = useState<TypedSettings>(before.backupEveryMs === undefined ? { backupEveryMs: '6h' } : {});
+  const settings = settingsChangeOf(typed);
+  return (
+    <SaveThenApply {...props} title={`How often to back up ${name}`} change={settings && { settings }}>
+      <SettingsFields names={['backupEveryMs']} before={before} typed={typed} onChange={setTyped} />
+    </SaveThenApply>
+  );
+}
+
+/** Saving changes only the desired state, so the plan that applies it follows at once. */
+function SaveThenApply(
+  props: ClusterDialogProps & { title: string; change: Partial<ConfigureRequest> | null; children: ReactNode },
+) {
+  const { cluster, change, ...dialog } = props;
+  const { clusterId, heartbeatMs, electionTimeoutMs } = cluster;
+  const [lastApplied] = useState(cluster.lastApplied ?? cluster);
+  return (
+    <ChangeDialog
+      {...dialog}
+      description="Save shows the plan that puts this into effect. No host is changed before you apply it."
+      verb="Save"
+      runsOnEnter
+      order={change && { clusterId, heartbeatMs, electionTimeoutMs, ...change }}
+      run={(order) => calls.clusters.configure.call(order)}
+      onDone={(saved) =>
+        notAppliedOf({ ...saved, lastApplied }).length > 0 ? openClusterDialog('apply', clusterId) : props.onClose()
       }
+    />
+  );
+}
+
+export function ApplyDialog({ cluster, onClose }: ClusterDialogProps) {
+  const waiting = notAppliedOf(cluster).join(', ');
+  return (
+    <ChangeDialog
+      onClose={onClose}
+      size="xl"
+      title={`Apply the settings of ${cluster.name}`}
+      verb="Apply this plan"
+      closeLabel="Close"
+      retry={PLAN_THE_REST}
+      asksWhy
+      order={{ clusterId: cluster.clusterId }}
+      preview={planPreview}
+      run={(_, { shown, why }) => applyPlan(shown, why)}
     >
-      <div className="grid gap-3">
-        <FailureNote failure={saving.error} />
-        <SettingsFields before={cluster.settings ?? {}} typed={typed} onChange={setTyped} />
-      </div>
-    </Dialog>
+      {waiting !== '' && <Sentences tone="warning" items={[`Saved, but not applied: ${waiting}.`]} />}
+    </ChangeDialog>
+  );
+}
+
+export function TimeoutsDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () => void }) {
+  const [heartbeat, setHeartbeat] = useState(String(cluster.heartbeatMs));
+  const [election, setElection] = useState(String(cluster.electionTimeoutMs));
+  const heartbeatMs = readDuration(heartbeat, { bare: 'ms', ...timeoutBounds.heartbeatMs, step: 1 });
+  const { min, max } = timeoutBounds.electionTimeoutMs;
+  const leastMs = Math.max(min, typeof heartbeatMs === 'number' ? 3 * heartbeatMs : 0);
+  const electionTimeoutMs = readDuration(election, { bare: 'ms', min: leastMs, max, step: 1 });
+  const isValid = typeof heartbeatMs === 'number' && typeof electionTimeoutMs === 'number';
+  return (
+    <SaveThenApply
+      {...{ cluster, onClose }}
+      title={`Timeouts of ${cluster.name}`}
+      change={isValid ? { heartbeatMs, electionTimeoutMs } : null}
+    >
+      <TextField
+        label="Heartbeat, ms"
+        hint="how often the leader contacts the other nodes"
+        problem={typeof heartbeatMs === 'number' ? null : heartbeatMs.message}
+        value={heartbeat}
+        onChange={(event) => setHeartbeat(event.target.value)}
+      />
+      <TextField
+        label="Election timeout, ms"
+        hint="how long the leader may be silent before the others elect a new one; at least three heartbeats"
+        problem={typeof electionTimeoutMs === 'number' ? null : electionTimeoutMs.message}
+        value={election}
+        onChange={(event) => setElection(event.target.value)}
+      />
+    </SaveThenApply>
   );
 }

@@ -5,18 +5,16 @@
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { loginKey, loginOf, type OfferedHost } from '../../../../electron/contract/host-import.ts';
+import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { useHosts } from '../../../live/fleet.ts';
 import { calls } from '../../../state/calls.ts';
 import { failureOf } from '../../../state/failure.ts';
 import { Busy } from '../../../ui/busy.tsx';
-import { Button } from '../../../ui/button.tsx';
-import { Dialog } from '../../../ui/dialog.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { Segmented } from '../../../ui/segmented.tsx';
 import { Sentences } from '../../../ui/sentences.tsx';
 import { plural } from '../../../words/format.ts';
 import { freeHostIds } from '../host-choice.tsx';
-import { NewHost } from '../new-host.tsx';
 import { FromInventory } from './from-inventory.tsx';
 import { type Choosing, OfferedHosts } from './offered-hosts.tsx';
 
@@ -45,66 +43,50 @@ export function ImportHostsDialog(props: {
   const isDone = freeHostIds(added).length === logins.size;
   const From = source === 'configuration' ? FromConfiguration : FromInventory;
   return (
-    <Dialog
-      open
+    <ChangeDialog
       onClose={props.onClose}
       size="lg"
       title="Import hosts"
       description="From a file on the engine's computer, with their users, keys and jump hosts. Nothing is changed on them."
-      footer={
-        adding.isIdle ? (
-          <>
-            <Button look="ghost" className="mr-auto -ml-3" onClick={props.onAdd}>
-              Type an address instead…
-            </Button>
-            <Button onClick={props.onClose}>Cancel</Button>
-            <Button needsEngine look="primary" disabled={chosen.length === 0} onClick={() => adding.mutate(chosen)}>
-              Import {plural(chosen.length, 'host')}
-            </Button>
-          </>
-        ) : (
-          <>
-            <Button onClick={props.onClose}>Done</Button>
-            <Button
-              needsEngine
-              look={isDone ? 'primary' : 'plain'}
-              disabled={ready.length === 0}
-              onClick={() => props.onCheck(ready)}
-            >
-              Check {plural(ready.length, 'host')}
-            </Button>
-          </>
-        )
-      }
-    >
-      {adding.isIdle ? (
-        <div className="grid gap-3">
-          <div>
-            <Segmented
-              label="Import from"
-              value={source}
-              onChange={(next) => {
-                if (next !== source) setChosen([]);
-                setSource(next);
-              }}
-              options={[
-                { value: 'configuration', label: '~/.ssh/config' },
-                { value: 'inventory', label: 'Ansible inventory' },
-              ]}
-            />
-          </div>
-          <From chosen={chosen} onChange={setChosen} />
-        </div>
-      ) : (
-        <div className="grid gap-3">
+      verb={`Import ${plural(chosen.length, 'host')}`}
+      formButton={{ label: 'Type an address instead…', look: 'ghost', onClick: props.onAdd }}
+      order={chosen.length === 0 ? null : chosen}
+      // A host that does not answer must not keep the keys of the others from being confirmed.
+      run={async (wanted) => adding.mutate(wanted)}
+      result={() => (
+        <>
           <Sentences tone="refusal" items={adding.data?.filter((reason) => reason !== null) ?? []} />
           {added.map((host) => (
-            <NewHost key={host.hostId} host={host} />
+            <AddedHost key={host.hostId} host={host} />
           ))}
           {adding.isPending && <Busy>Connecting…</Busy>}
-        </div>
+        </>
       )}
-    </Dialog>
+      resultButtons={() => [
+        {
+          label: `Check ${plural(ready.length, 'host')}`,
+          look: isDone ? 'primary' : 'plain',
+          disabled: ready.length === 0,
+          onClick: () => props.onCheck(ready),
+        },
+      ]}
+    >
+      <div>
+        <Segmented
+          label="Import from"
+          value={source}
+          onChange={(next) => {
+            if (next !== source) setChosen([]);
+            setSource(next);
+          }}
+          options={[
+            { value: 'configuration', label: '~/.ssh/config' },
+            { value: 'inventory', label: 'Ansible inventory' },
+          ]}
+        />
+      </div>
+      <From chosen={chosen} onChange={setChosen} />
+    </ChangeDialog>
   );
 }
 

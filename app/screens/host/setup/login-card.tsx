@@ -5,7 +5,7 @@ import type { HostView } from '../../../../electron/contract/model.ts';
 import { transports } from '../../../actions/hosts/way-fields.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
-import { ChangeDialog } from './change-dialog.tsx';
+import { LoginDialog } from './change-dialog.tsx';
 
 export function LoginCard({ host }: { host: HostView }) {
   const [isOpen, setOpen] = useState(false);
@@ -24,7 +24,7 @@ export function LoginCard({ host }: { host: HostView }) {
           Change…
         </Button>
       </div>
-      {isOpen && <ChangeDialog host={host} onClose={() => setOpen(false)} />}
+      {isOpen && <LoginDialog host={host} onClose={() => setOpen(false)} />}
     </Card>
   );
 }

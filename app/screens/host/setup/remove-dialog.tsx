@@ -2,63 +2,43 @@
  * Removes a host from the fleet. A node that its cluster still uses must be replaced or removed first; buttons here
  * start that. If the host is lost, files that are still on it are ignored.
  */
-import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import type { HostView } from '../../../../electron/contract/model.ts';
+import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { MembersDialog } from '../../../actions/members/members-dialog.tsx';
 import { fleet } from '../../../live/fleet.ts';
 import { goTo } from '../../../route/router.ts';
 import { calls } from '../../../state/calls.ts';
 import { useStore } from '../../../state/store.ts';
 import { Button } from '../../../ui/button.tsx';
-import { Dialog } from '../../../ui/dialog.tsx';
-import { FailureNote } from '../../../ui/failure-note.tsx';
-import { TextField } from '../../../ui/field.tsx';
 import { Sentences } from '../../../ui/sentences.tsx';
 import { type Carried, carriedBy } from './carried.ts';
 
 export function RemoveDialog({ host, onClose }: { host: HostView; onClose: () => void }) {
-  const {
-    isPending: isAsked,
-    error,
-    mutate,
-  } = useMutation(calls.hosts.remove.mutationOptions({ onSuccess: () => goTo({ screen: 'fleet' }) }));
-  const [typed, setTyped] = useState('');
   const [asked, setAsked] = useState<{ kind: 'replace' | 'remove'; node: Carried } | null>(null);
   const carried = carriedBy(host.hostId, useStore(fleet, (value) => value?.clusters) ?? []);
   const counted = carried.filter((node) => !node.isGivenUp);
   const isReached = host.reachability.state === 'reachable';
   const isGone = carried.length > 0 && counted.length === 0 && !isReached;
-  const mayRemove = counted.length === 0 && (carried.length === 0 || (isGone && typed === host.name));
-  const remove = () => mutate({ hostId: host.hostId, isGone, confirmName: isGone ? typed : null });
   if (asked !== null) {
     const { kind, node } = asked;
     return <MembersDialog cluster={node.cluster} kind={kind} nodeId={node.nodeId} onClose={() => setAsked(null)} />;
   }
   return (
-    <Dialog
-      open
+    <ChangeDialog
       onClose={onClose}
-      size="md"
       title={`Remove ${host.name} from the fleet`}
       description={`${host.user}@${host.address}, port ${host.port}`}
-      footer={
-        <>
-          <Button onClick={onClose}>Cancel</Button>
-          <Button
-            needsEngine
-            look="danger"
-            disabled={isAsked || !mayRemove}
-            data-testid="host-remove-run"
-            onClick={remove}
-          >
-            {isAsked ? 'Removing…' : isGone ? 'Remove the lost host' : 'Remove from the fleet'}
-          </Button>
-        </>
+      verb={isGone ? 'Remove the lost host' : 'Remove from the fleet'}
+      look="danger"
+      testId="host-remove-run"
+      confirm={isGone && { name: host.name, that: 'its files are never cleaned up' }}
+      order={carried.length === 0 || isGone ? { hostId: host.hostId, isGone } : null}
+      run={(order, { confirmName }) =>
+        calls.hosts.remove.call({ ...order, confirmName: confirmName || null }).then(() => goTo({ screen: 'fleet' }))
       }
     >
       <div className="grid gap-3" data-testid="host-removal">
-        <FailureNote failure={error} />
         {carried.length === 0 && (
           <p>This console deletes the host's login and history. Nothing is changed on the host.</p>
         )}
@@ -81,16 +61,8 @@ export function RemoveDialog({ host, onClose }: { host: HostView; onClose: () =>
                 Delete the files of {node.name}…
               </Button>
             ))}
-        {isGone && (
-          <TextField
-            label={`Type ${host.name} to confirm that its files are never cleaned up`}
-            problem={host.name.startsWith(typed) ? null : `The host is called ${host.name}.`}
-            value={typed}
-            onChange={(event) => setTyped(event.target.value)}
-          />
-        )}
       </div>
-    </Dialog>
+    </ChangeDialog>
   );
 }
 

@@ -1,112 +1,84 @@
 /** Imports a file of keys. It compares the file with the cluster first, and says where it stands when it is stopped. */
-import { skipToken, useMutation, useQuery } from '@tanstack/react-query';
 import { useEffect, useRef, useState } from 'react';
 import type { Imported } from '../../../../../electron/contract/key-file.ts';
 import {
   entriesIn,
   type ImportPlan,
+  KeyFileError,
   keysIn,
   previewImport,
   refuseLargeFile,
   runImport,
 } from '../../../../../electron/contract/key-transfer.ts';
-import { WhyField } from '../../../../actions/why-field.tsx';
+import type { Failure } from '../../../../../electron/contract/model.ts';
+import { type ChangedCluster, ChangeDialog } from '../../../../actions/change-dialog.tsx';
 import { calls } from '../../../../state/calls.ts';
 import { failureOf } from '../../../../state/failure.ts';
-import { Busy } from '../../../../ui/busy.tsx';
-import { Button } from '../../../../ui/button.tsx';
 import { CheckField } from '../../../../ui/check-field.tsx';
-import { Dialog } from '../../../../ui/dialog.tsx';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
 import { TextField } from '../../../../ui/field.tsx';
-import { plural } from '../../../../words/format.ts';
-import type { ChangedCluster } from '../change-dialog.tsx';
+import { formatCount, plural } from '../../../../words/format.ts';
+import { RowName } from '../panes.tsx';
 import { readAgain } from '../read-again.ts';
-import { failureOfImport, ImportPreview } from './import-preview.tsx';
 
 export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster & { onClose: () => void }) {
   /** `round` counts the choices of a file. */
   const [{ file, round }, setFile] = useState<{ file: File | undefined; round: number }>({ file: undefined, round: 0 });
   const [withLeased, setWithLeased] = useState(false);
   const [overwrite, setOverwrite] = useState(false);
-  const [why, setWhy] = useState('');
-  const [standing, setStanding] = useState<Imported | null>(null);
+  const [standing, setStanding] = useState<(Imported & { total: number }) | null>(null);
   const isStopped = useRef(false);
   useEffect(() => () => void (isStopped.current = true), []);
-  const preview = useQuery({
-    queryKey: ['import', clusterId, round, withLeased],
-    queryFn: file === undefined ? skipToken : ({ signal }) => planOf(file, { clusterId, withLeased, signal }),
-    structuralSharing: false,
-  });
-  const run = useMutation({
-    mutationFn: async (plan: ImportPlan) => {
-      isStopped.current = false;
-      setStanding(null);
-      const about = { clusterId, overwrite, fileName: file?.name ?? '', why: why.trim() || null };
+  /** Resolves with the error that ended it, because the keys before that one are written. */
+  const write = async (plan: ImportPlan, why: string | null) => {
+    isStopped.current = false;
+    setStanding(null);
+    const about = { clusterId, overwrite, fileName: file?.name ?? '', why };
+    try {
       for await (const done of runImport((batch) => calls.kv.import.call(batch), plan, about)) {
-        setStanding(done);
+        setStanding({ ...done, total: plan.total });
         if (isStopped.current) break;
       }
-    },
-    onSettled: readAgain,
-  });
-  const compareAgain = (chosen: File | undefined) => {
-    run.reset();
-    setStanding(null);
-    setFile({ file: chosen, round: round + 1 });
+      return null;
+    } catch (error) {
+      return failureOf(error);
+    } finally {
+      readAgain();
+    }
   };
-  const plan = preview.data;
-  const writes = plan === undefined ? 0 : plan.tallies.missing + (overwrite ? plan.tallies.different : 0);
   const through = standing === null ? 0 : keysIn(standing.tallies);
-  const isComplete = run.isSuccess && through === plan?.total;
-  // The engine's own failures say how far the import got.
-  const isCutOff = run.error !== null && failureOf(run.error).kind === 'engine';
-  const footer = run.isPending ? (
+  const progress = (failure: Failure | null) => (
     <>
-      <span className="mr-auto text-xs text-faint">Closing or reloading this window stops the import.</span>
-      <Button onClick={() => (isStopped.current = true)}>Stop</Button>
-    </>
-  ) : (
-    <>
-      <Button onClick={onClose}>{run.isIdle ? 'Cancel' : 'Done'}</Button>
-      {run.isIdle && (
-        <Button
-          needsEngine
-          look={overwrite ? 'dangerSolid' : 'primary'}
-          disabled={writes === 0}
-          data-testid="import-run"
-          onClick={() => plan && run.mutate(plan)}
-        >
-          {plan === undefined ? 'Import' : `Write ${plural(writes, 'key')}`}
-        </Button>
+      <progress aria-label="Keys imported" className="h-2 w-full accent-accent" max={standing?.total} value={through} />
+      {/* The engine's own failures say how far the import got. */}
+      {(failure === null || (failure.kind === 'engine' && standing !== null)) && (
+        <output data-testid="import-standing">
+          {standing?.outcome ?? 'Writing…'}
+          {failure && ' More keys may have been written since.'}
+        </output>
       )}
-      {!run.isIdle && !isComplete && (
-        <Button needsEngine look="primary" onClick={() => compareAgain(file)}>
-          Show what is left
-        </Button>
-      )}
+      <FailureNote failure={failure} />
     </>
   );
   return (
-    <Dialog
-      open
+    <ChangeDialog
       size="lg"
-      onClose={run.isPending ? () => (isStopped.current = true) : onClose}
+      onClose={onClose}
       title={`Import keys into ${clusterName}`}
       description="From a file that an export made. No key is deleted."
-      footer={footer}
-    >
-      <div className="grid grid-cols-[minmax(0,1fr)] gap-3">
-        <TextField
-          type="file"
-          label="File"
-          accept=".json,application/json"
-          disabled={run.isPending}
-          onChange={(event) => compareAgain(event.target.files?.[0])}
-        />
-        {preview.isFetching && <Busy>Comparing the file with the cluster…</Busy>}
-        <FailureNote failure={preview.error && failureOfImport(preview.error)} />
-        {plan !== undefined && run.isIdle && (
+      verb="Import"
+      look={overwrite ? 'dangerSolid' : 'primary'}
+      testId="import-run"
+      asksWhy
+      order={file ? { file, round, clusterId, withLeased } : null}
+      preview={{
+        ask: planOf,
+        busy: 'Comparing the file with the cluster…',
+        terms: ({ tallies }) => {
+          const writes = tallies.missing + (overwrite ? tallies.different : 0);
+          return { verb: `Write ${plural(writes, 'key')}`, mayRun: writes > 0 };
+        },
+        show: (plan) => (
           <>
             <ImportPreview plan={plan} overwrite={overwrite} />
             {plan.tallies.different > 0 && (
@@ -125,29 +97,79 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
                 onChange={setWithLeased}
               />
             )}
-            <WhyField value={why} onChange={setWhy} />
           </>
-        )}
-        {!run.isIdle && (
-          <progress aria-label="Keys imported" className="h-2 w-full accent-accent" max={plan?.total} value={through} />
-        )}
-        {!run.isIdle && (run.error === null || (isCutOff && standing !== null)) && (
-          <output data-testid="import-standing">
-            {standing?.outcome ?? 'Writing…'}
-            {isCutOff && ' More keys may have been written since.'}
-          </output>
-        )}
-        <FailureNote failure={run.error} />
-      </div>
-    </Dialog>
+        ),
+      }}
+      run={(_, { shown, why }) => write(shown, why)}
+      progress={progress(null)}
+      onStop={() => (isStopped.current = true)}
+      result={progress}
+      resultButtons={(_, { startOver }) => [
+        through !== standing?.total && { label: 'Show what is left', look: 'primary', onClick: startOver },
+      ]}
+    >
+      <TextField
+        type="file"
+        label="File"
+        hint={file?.name}
+        accept=".json,application/json"
+        onChange={(event) => setFile({ file: event.target.files?.[0], round: round + 1 })}
+      />
+    </ChangeDialog>
   );
 }
 
 async function planOf(
-  file: File,
-  { signal, ...asked }: { clusterId: string; withLeased: boolean; signal: AbortSignal },
+  { file, clusterId, withLeased }: { file: File; clusterId: string; withLeased: boolean },
+  options: { signal: AbortSignal },
 ) {
-  refuseLargeFile(file.size);
-  const entries = entriesIn(new Uint8Array(await file.arrayBuffer()));
-  return previewImport((batch) => calls.kv.previewImport.call(batch, { signal }), { ...asked, entries });
+  try {
+    refuseLargeFile(file.size);
+    const entries = entriesIn(new Uint8Array(await file.arrayBuffer()));
+    return await previewImport((batch) => calls.kv.previewImport.call(batch, options), {
+      clusterId,
+      withLeased,
+      entries,
+    });
+  } catch (error) {
+    // A fault in the file is found in the console, and shown like a failure of the engine.
+    if (error instanceof KeyFileError)
+      Object.assign(error, { data: { ...failureOf(error), kind: error.kind, nextStep: error.nextStep } });
+    throw error;
+  }
+}
+
+const SHOWN_KEYS = 6;
+
+/** The keys of a file by what the cluster has, with some examples. */
+function ImportPreview({ plan, overwrite }: { plan: ImportPlan; overwrite: boolean }) {
+  const { tallies } = plan;
+  const groups = [
+    { title: 'new', effect: 'will be created', count: tallies.missing, keys: plan.missing },
+    {
+      title: 'with another value',
+      effect: overwrite ? 'will be overwritten' : 'will stay as they are',
+      count: tallies.different,
+      keys: plan.different,
+    },
+    { title: 'the same', effect: 'need no write', count: tallies.same, keys: [] },
+  ];
+  return (
+    <div className="grid grid-cols-3 gap-3" data-testid="import-preview">
+      {groups.map(({ title, effect, count, keys }) => (
+        <div key={title} className="min-w-0 rounded-lg border border-line px-3 py-2">
+          <p>
+            <b className="text-lg">{formatCount(count)}</b> {title}
+          </p>
+          <p className="mb-1 text-xs text-dim">{effect}</p>
+          {keys.slice(0, SHOWN_KEYS).map((key) => (
+            <p key={key} className="flex">
+              <RowName text={key} />
+            </p>
+          ))}
+          {keys.length > SHOWN_KEYS && <p className="text-xs text-faint">and {formatCount(count - SHOWN_KEYS)} more</p>}
+        </div>
+      ))}
+    </div>
+  );
 }

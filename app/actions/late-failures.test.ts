@@ -1,7 +1,6 @@
 import { MutationObserver, QueryClient } from '@tanstack/react-query';
 import { expect, it, onTestFinished } from 'vitest';
-import { dismissLateFailure, lateFailures } from '../../../actions/late-failures.ts';
-import { whileOpen } from './use-change.ts';
+import { dismissLateFailure, lateFailures, whileOpen } from './late-failures.ts';
 
 const change = { title: 'Delete the key a', clusterName: 'orders' };
 const error = new Error('no majority');
@@ -15,14 +14,14 @@ it.for([
   onTestFinished(() => lateFailures.get().forEach(({ id }) => dismissLateFailure(id)));
   const calls: string[] = [];
   let isOpen = true;
-  const options = whileOpen<void, void>(() => isOpen, change, {
+  const options = whileOpen<void, typeof change>(() => isOpen, {
     gcTime: Infinity,
     mutationFn: () => (fails ? Promise.reject(error) : Promise.resolve()),
     onSuccess: () => calls.push('success'),
     onError: () => calls.push('error'),
     onSettled: () => calls.push('settled'),
   });
-  const sent = new MutationObserver(new QueryClient(), options).mutate();
+  const sent = new MutationObserver(new QueryClient(), options).mutate(change);
   isOpen = !isClosed;
   await Promise.allSettled([sent]);
   expect(calls).toEqual(called);

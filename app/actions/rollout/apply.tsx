@@ -1,0 +1,39 @@
+/** Applies exactly the plan that was shown, by its hash. If hosts have changed since, the engine refuses. */
+import type { ClusterPlan, ClusterRequest } from '../../../electron/contract/clusters.ts';
+import { calls } from '../../state/calls.ts';
+import { Button } from '../../ui/button.tsx';
+import type { Previewing } from '../change-dialog.tsx';
+import { openClusterDialog } from '../requests.ts';
+import { PlanView } from './plan-view.tsx';
+
+export const planPreview: Previewing<ClusterRequest | { clusterId: string }, ClusterPlan> = {
+  ask: calls.clusters.plan.call,
+  busy: 'Checking the hosts. Nothing is changed…',
+  show: (plan) => <PlanView plan={plan} />,
+  terms: ({ hash }) => ({ size: 'xl', mayRun: hash !== null }),
+};
+
+export function applyPlan({ name, hash }: ClusterPlan, why: string | null) {
+  // Without a hash, the engine would do whatever is necessary now.
+  if (hash === null) throw new Error('a refused plan cannot be applied');
+  return calls.clusters.apply.call({ name, plan: hash, why });
+}
+
+export const PLAN_THE_REST = 'Plan the remaining steps';
+
+/** Names the settings that are saved but not in effect. */
+export function NotApplied({ clusterId, what }: { clusterId: string; what: string }) {
+  return (
+    <div
+      className="my-2 flex items-center gap-3 rounded-lg border border-warn/50 bg-warnwash px-3 py-1.5"
+      data-testid="not-applied"
+    >
+      <p className="min-w-0 flex-1 [overflow-wrap:anywhere]">
+        <b className="font-semibold">Not applied:</b> {what}.
+      </p>
+      <Button needsEngine look="primary" size="sm" onClick={() => openClusterDialog('apply', clusterId)}>
+        Apply…
+      </Button>
+    </div>
+  );
+}
