@@ -1,8 +1,8 @@
 import type { Action, Consequence } from '../contract/actions.ts';
 import type { Operation } from '../contract/model.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
-import { agree, type Consent } from './consent.ts';
-import { CommandFailure, note } from './context.ts';
+import { agree, type Consent, checkRefusals } from './consent.ts';
+import { note } from './context.ts';
 import { follow } from './follow.ts';
 
 /** Released scripts run these without `--yes`, even if writes stop. */
@@ -59,21 +59,6 @@ export async function actAll(client: EngineClient, actions: readonly Action[], g
   return operations;
 }
 
-function checkRefusals({ refusals, remedies }: Consequence): void {
-  if (refusals.length > 0)
-    throw new CommandFailure({
-      kind: 'refused',
-      message: refusals.join(' '),
-      host: null,
-      step: null,
-      command: null,
-      exitCode: null,
-      stderr: null,
-      nextStep: 'Nothing was changed. Fix the problem, then run the command again.',
-      remedies,
-    });
-}
-
 /** Returns whether there was something to confirm. */
 async function agreeIfWritesStop(
   given: Consent,
@@ -81,6 +66,9 @@ async function agreeIfWritesStop(
   scriptsMay: boolean,
 ): Promise<boolean> {
   if (before.writable === false || after.writable === true) return false;
-  await agree(given, { what: `Writes ${after.writable === null ? 'may stop' : 'stop'}.`, scriptsMay });
+  await agree(given, {
+    what: `Writes ${after.writable === null ? 'may stop' : 'stop'}.`,
+    way: scriptsMay ? 'warning' : 'question',
+  });
   return true;
 }

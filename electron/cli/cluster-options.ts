@@ -1,49 +1,86 @@
-/** The options that describe a new cluster. For one that exists, they must describe it as it is. */
-import type { Command } from 'commander';
+/** The options that describe a cluster and its settings. For one that exists, they must describe it as it is. */
+import { isDeepStrictEqual } from 'node:util';
+import { InvalidArgumentError, Option } from 'commander';
 import { listed } from '../../cluster-node/contract/wording.ts';
 import type { ClusterRequest } from '../contract/clusters.ts';
 import type { FleetSnapshot } from '../contract/fleet.ts';
 import { type ClusterView, folderSchema, type HostView } from '../contract/model.ts';
-import { newClusterSettings } from '../contract/settings.ts';
+import {
+  type ClusterSettings,
+  changedSettings,
+  newClusterSettings,
+  readSetting,
+  type SettingName,
+  type SettingsChange,
+  settingNames,
+  settingTexts,
+} from '../contract/settings.ts';
 import { clientCasIn } from '../engine/certificates/client-trust.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { commandLine } from './again.ts';
-import { readCertificateFiles } from './certificate-file.ts';
-import { wholeNumber } from './commands/lab.ts';
+import type { Values } from './command.ts';
 import { note, refuseEarlierEngine, UsageError } from './context.ts';
 import { findHost, parseName } from './find.ts';
-import { collect } from './options.ts';
-import { addSettingOptions, otherSettings, type SettingOptions, settingsChangeOf } from './setting-options.ts';
+import { commaList, parsed, portNumber, repeated } from './options.ts';
+import { readCertificateFiles } from './text-input.ts';
 
-export interface ClusterOptions extends SettingOptions {
-  readonly hosts?: string;
-  readonly place?: string;
-  readonly dataDir?: string[];
-  readonly peerPort?: number;
-  readonly clientPort?: number;
-  readonly ca?: string;
-  readonly clientCa?: string[];
+const settingFlags = {
+  autoCompaction: '--auto-compaction <rule>',
+  quotaBytes: '--quota <size>',
+  watchProgressMs: '--watch-progress <time>',
+  listenMetrics: '--listen-metrics <port>',
+  maxTxnOps: '--max-txn-ops <number>',
+  maxRequestBytes: '--max-request-bytes <size>',
+  maxConnections: '--max-connections <number>',
+  backupEveryMs: '--backup-every <time>',
+  leaderSite: '--leader-site <site>',
+  tlsSans: '--tls-san <names>',
+} as const satisfies Record<SettingName, string>;
+
+/** Its value is the change that it asks for. */
+function settingOption(name: SettingName) {
+  const { meaning, forms, show, isList } = settingTexts[name];
+  const parse = (text: string, before?: SettingsChange): SettingsChange => {
+    // A list grows with each use of its option.
+    const change = readSetting(name, isList && before ? `${show(changedSettings({}, before))},${text}` : text);
+    if (typeof change === 'string') throw new InvalidArgumentError(`${change}.`);
+    return change;
+  };
+  return { about: `${meaning}: ${forms} (initially ${show(newClusterSettings)})`, parse };
 }
+
+export const settingOptions = Object.fromEntries(
+  settingNames.map((name) => [settingFlags[name], settingOption(name)]),
+) as Record<(typeof settingFlags)[SettingName], ReturnType<typeof settingOption>>;
+type SettingOptions = Values<typeof settingOptions>;
+
+export function settingsChangeOf(given: SettingOptions): SettingsChange {
+  const keys = Object.values(settingFlags).map((flag) => new Option(flag).attributeName() as keyof SettingOptions);
+  return Object.assign({}, ...keys.map((key) => given[key]));
+}
+
+/** The settings that the options would change, as options: with their present values, and with the given ones. */
+function otherSettings(settings: ClusterSettings = {}, given: SettingOptions): Record<'now' | 'wanted', string[]> {
+  const wanted = changedSettings(settings, settingsChangeOf(given));
+  const names = settingNames.filter((one) => !isDeepStrictEqual(wanted[one], settings[one]));
+  const words = (values: ClusterSettings) =>
+    names.flatMap((one) => [`--${new Option(settingFlags[one]).name()}`, settingTexts[one].show(values)]);
+  return { now: words(settings), wanted: words(wanted) };
+}
+
+export const newClusterOptions = {
+  '--hosts <hosts>': commaList('the hosts of a new cluster'),
+  '--place <home|system>': "install in the login's home, or as root in system folders (default: home)",
+  '--data-dir <[host=]folder>': repeated('folder for the data, on one host or on all others'),
+  '--peer-port <port>': portNumber('port between nodes'),
+  '--client-port <port>': portNumber('port for clients'),
+  '--ca <name>': 'the intermediate that signs the certificates that clients see; see "synod ca"',
+  '--client-ca <file>': repeated('also admit the clients of this CA'),
+  ...settingOptions,
+};
+export type ClusterOptions = Values<typeof newClusterOptions>;
 
 type Fleet = Pick<FleetSnapshot, 'hosts'>;
-
-export function addClusterOptions(command: Command): Command {
-  command
-    .option(
-      '--place <home|system>',
-      "install in the login's home, or in system folders, which needs root (default: home)",
-    )
-    .option(
-      '--data-dir <[host=]folder>',
-      'folder for the data, for one host or for all others; can be repeated',
-      collect,
-    )
-    .option('--peer-port <port>', 'port between nodes', wholeNumber(1, 65535))
-    .option('--client-port <port>', 'port for clients', wholeNumber(1, 65535))
-    .option('--ca <name>', 'the intermediate that signs the certificates that nodes show to clients; see "synod ca"')
-    .option('--client-ca <file>', 'also admit the clients of this authority; can be repeated', collect);
-  return addSettingOptions(command, newClusterSettings);
-}
 
 /** The request for a new cluster. Throws UsageError. */
 export async function newCluster(fleet: Fleet, name: string, given: ClusterOptions): Promise<ClusterRequest> {
@@ -85,11 +122,7 @@ function foldersOf(fleet: Fleet, hosts: readonly HostView[], texts: readonly str
   );
 }
 
-export function parseFolder(text: string): string {
-  const parsed = folderSchema.safeParse(text.replace(/\/+$/, ''));
-  if (!parsed.success) throw new UsageError(`--data-dir ${text}: ${parsed.error.issues[0]?.message}`);
-  return parsed.data;
-}
+export const parseFolder = (text: string) => parsed(folderSchema, text.replace(/\/+$/, ''), `--data-dir ${text}`);
 
 type Existing = Pick<ClusterView, 'name' | 'place' | 'lifecycle' | 'settings'> & {
   readonly nodes: readonly Pick<
@@ -146,7 +179,7 @@ export function refuseIgnoredCas(client: EngineClient, given: ClusterOptions): v
   refuseEarlierEngine(client, { '--ca': given.ca, '--client-ca': given.clientCa });
 }
 
-/** Like `refuseDifferences`, for the options that name authorities. */
+/** Like `refuseDifferences`, for the options that name CAs. */
 export async function refuseOtherCas(
   client: EngineClient,
   { name, clusterId }: Pick<ClusterView, 'name' | 'clusterId'>,
@@ -157,13 +190,13 @@ export async function refuseOtherCas(
   const differences: string[] = [];
   if (given.ca !== undefined && given.ca !== ca?.name) {
     const rotate = commandLine(['cluster', 'rotate-certificates', name, '--ca', given.ca]);
-    differences.push(`It is under ${ca?.subject ?? 'its own authority'}. To change that: ${rotate}`);
+    differences.push(`It is under ${ca?.subject ?? 'its own CA'}. To change that: ${rotate}`);
   }
   for (const file of given.clientCa ?? []) {
     const wanted = await clientCasIn(await readCertificateFiles([file]), Date.now());
     if (wanted.every((one) => clientCas.some(({ certificate }) => certificate === one))) continue;
     const add = commandLine(['auth', 'client-ca', 'add', file, '--cluster', name]);
-    differences.push(`It does not trust the authority in ${file}. To change that: ${add}`);
+    differences.push(`It does not trust the CA in ${file}. To change that: ${add}`);
   }
   if (differences.length > 0)
     throw new UsageError(`the cluster "${name}" exists, and these options do not change it.`, differences);

@@ -1,41 +1,80 @@
 /**
- * The second half of docs/reference/command-line.md is what `--help` prints for each command. To write it anew after a change:
- * `npx vitest run electron/cli/command-line-page.test.ts -u`
+ * The second half of docs/reference/command-line.md is the help of each command, with shared options said once. To write
+ * it anew after a change: `npx vitest run electron/cli/command-line-page.test.ts -u`
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Command } from 'commander';
+import { type Command, Help, type Option } from 'commander';
 import { expect, it } from 'vitest';
 import { createProgram } from './program.ts';
 import { topics } from './topics.ts';
 
 const PAGE = join(import.meta.dirname, '../../docs/reference/command-line.md');
 /** Everything from this heading on is generated. */
-const GENERATED = '\n## Every command\n';
-const INTRODUCTION = "\nGenerated from the program's help ([how to update it](../internals/development.md)).\n";
+const GENERATED = '\n## Shared options\n';
 const COLUMNS = 110;
 
+let printed = '';
+const program = createProgram('', { writeOut: (text) => (printed += text) });
+const help = Object.assign(new Help(), { helpWidth: COLUMNS });
+
+type Row = readonly [term: string, text: string];
+const rowOf = (option: Option): Row => [option.flags, help.optionDescription(option)];
+const rowsOf = ({ options }: Command) => options.filter(({ hidden }) => !hidden).map(rowOf);
+const allOf = (command: Command): Command[] => [command, ...command.commands.flatMap(allOf)];
+const pathOf = (command: Command): string =>
+  command.parent ? `${pathOf(command.parent)} ${command.name()}`.trim() : '';
+const flagOf = ([term]: Row) => term.replace(/ .*/, '');
+const fenced = (lines: string[]) => `\`\`\`text\n${lines.join('\n')}\n\`\`\``;
+
+const keyOf = (row: Row) => flagOf(row) + row[1];
+const indented = (text: string) => help.boxWrap(text, COLUMNS - 2).replace(/^(?=.)/gm, '  ');
+
+/** The options that at least five commands have with the same help. */
+const shared = [...Map.groupBy(allOf(program).flatMap(rowsOf), keyOf).values()].flatMap((same) => same.slice(4, 5));
+
+/** What stands before a row's name in place of its text, once that text is on the page. */
+const references = new Map(shared.map((row) => [keyOf(row), '']));
+
+function aligned(rows: readonly Row[]): string[] {
+  const width = Math.max(...rows.map(([term]) => term.length));
+  return rows.map(([term, text]) => help.formatItem(term, width, text, help));
+}
+
+function notesOf(command: Command): string {
+  printed = '';
+  command.outputHelp();
+  return printed.slice(command.helpInformation().length).trim();
+}
+
+function entryOf(command: Command): string {
+  const args = command.registeredArguments.map((one): Row => [one.name(), help.argumentDescription(one)]);
+  const notes: Row = ['notes', notesOf(command)];
+  const rows = [...args, ...rowsOf(command), notes].filter(([, text]) => text !== '');
+  const byReference = Map.groupBy(rows, (row) => references.get(keyOf(row)));
+  const own = byReference.get(undefined) ?? [];
+  byReference.delete(undefined);
+  for (const row of own) references.set(keyOf(row), `as in ${pathOf(command)}: `);
+  return [
+    `${pathOf(command)} ${command.usage().replace(/\[(options|command)\] ?/g, '')}`.trim(),
+    indented(command.description()),
+    ...aligned(own.filter((row) => row !== notes)),
+    ...[...byReference].map(([lead, same]) => indented(`${lead}${same.map(flagOf).join(' ')}`)),
+    ...(own.includes(notes) ? [indented(notes[1])] : []),
+  ].join('\n');
+}
+
 it('docs/reference/command-line.md has the help of every command', async () => {
-  let printed = '';
-  const program = createProgram('', { writeOut: (text) => (printed += text), getOutHelpWidth: () => COLUMNS });
-  const helpOf = (command: Command): string => {
-    printed = '';
-    command.outputHelp();
-    // Every command has these options.
-    return printed.replace(/^ {2}(-h, --help|help \[command\]) .*\n/gm, '').replace(/^Options:\n\n?(?! )/m, '');
-  };
-  const sections = (command: Command, path: string): string[] => [
-    section(path, helpOf(command)),
-    ...command.commands.flatMap((one) => sections(one, `${path} ${one.name()}`)),
-  ];
+  expect(new Set(shared.map(flagOf)).size, 'a shared option has one meaning').toBe(shared.length);
   const generated = [
-    ...sections(program, 'synod'),
-    ...Object.entries(topics).map(([name, text]) => section(`synod help ${name}`, text)),
+    'Every command takes `--help`, and these:',
+    fenced(aligned(rowsOf(program))),
+    'Where a command below only names an option, it means this:',
+    fenced(aligned(shared)),
+    '## Every command',
+    ...program.commands.flatMap((one) => [`### synod ${pathOf(one)}`, fenced([allOf(one).map(entryOf).join('\n\n')])]),
+    ...Object.entries(topics).flatMap(([name, text]) => [`### synod help ${name}`, fenced([text])]),
   ];
   const [written] = readFileSync(PAGE, 'utf8').split(GENERATED);
-  await expect([`${written}${GENERATED}${INTRODUCTION}`, ...generated].join('\n')).toMatchFileSnapshot(PAGE);
+  await expect(`${written}${GENERATED}\n${generated.join('\n\n')}\n`).toMatchFileSnapshot(PAGE);
 });
-
-function section(title: string, text: string): string {
-  return `### ${title}\n\n\`\`\`text\n${text.trim()}\n\`\`\`\n`;
-}

@@ -1,32 +1,85 @@
-/**
- * Commands that stop writes or delete data need confirmation: a question at a terminal, `--yes` in a script.
- * Commands that show a preview first ask through told-first.ts.
- */
-import type { Command } from 'commander';
-import type { ClusterView } from '../contract/model.ts';
+/** The one way to ask before a change: a question at a terminal, an option in a script. */
+import type { ClusterView, Failure } from '../contract/model.ts';
+import type { Remedy } from '../contract/remedies.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { again, type OtherOptions } from './again.ts';
-import { Declined, note, UsageError } from './context.ts';
+import { CommandFailure, Declined, type GlobalOptions, note, OnlyShown, printResult, UsageError } from './context.ts';
+import { hintsFor } from './hints.ts';
+import { indented } from './lines.ts';
 import { confirm, confirmName, isAtTerminal } from './terminal.ts';
 
-export interface Consent {
-  readonly yes?: boolean;
-  /** Like `--yes`, but only if it matches the name of what is deleted. */
-  readonly confirm?: string;
+const flags = { yes: '--yes', confirm: '--confirm', plan: '--plan', allowCommands: '--allow-commands' } as const;
+
+export type Consent = GlobalOptions & { readonly [_ in keyof typeof flags]?: string | boolean | undefined };
+
+interface Way {
+  /** The options that give consent. */
+  readonly by: readonly [keyof typeof flags, ...(keyof typeof flags)[]];
+  /** What happens without them in a script. All but `warn` end the command with exit code 2. */
+  readonly otherwise: 'refuse' | 'warn' | 'show';
+  /** A terminal is treated like a script. */
+  readonly neverAsks?: boolean;
+  /** The words before the command that gives consent. */
+  readonly lead?: string;
 }
 
-export const addConsentOption = (command: Command): Command =>
-  command.option('--yes', 'run without asking for confirmation');
+/** They differ because scripts rely on each as it was released. */
+const ways = {
+  question: { by: ['yes', 'confirm'], otherwise: 'refuse', lead: 'To confirm' },
+  warning: { by: ['yes', 'confirm'], otherwise: 'warn' },
+  commands: { by: ['allowCommands'], otherwise: 'refuse', lead: 'To allow them' },
+  preview: { by: ['yes', 'confirm'], otherwise: 'show' },
+  members: { by: ['yes'], otherwise: 'show' },
+  plan: { by: ['yes'], otherwise: 'show', neverAsks: true },
+  adoption: { by: ['yes'], otherwise: 'show', neverAsks: true, lead: 'Nothing was taken over. To take it over' },
+  file: { by: ['yes', 'plan'], otherwise: 'show' },
+  // A line that is missing from a file deletes a node, so `--yes` is not enough.
+  deletingFile: { by: ['confirm'], otherwise: 'show' },
+} as const satisfies Record<string, Way>;
 
-interface Matter {
+export interface Matter {
+  readonly way?: keyof typeof ways;
   /** What will happen, as a sentence. */
-  readonly what: string;
-  /** The name that `--confirm` must match. */
-  readonly name?: string;
-  /** Nodes and data are deleted, so the person must type the name. The command must have `--confirm`. */
-  readonly isTyped?: boolean;
-  /** Scripts may run it without `--yes`, with a warning, because they always could. */
-  readonly scriptsMay?: boolean;
+  readonly what?: string;
+  /** The names of what is deleted. A person types each, and `--confirm` must have them all. */
+  readonly names?: readonly string[];
+  /** Is asked in place of the usual question, and of the names. */
+  readonly question?: string;
+  /** Prints the change. Called only if no option gives consent. */
+  readonly show?: () => void;
+  /** Options that make the advised command do what was shown. */
+  readonly pinned?: OtherOptions;
+}
+
+/** Whether an option gives consent. */
+export function isAgreed(given: Consent, { way = 'question', names = [] }: Matter = {}): boolean {
+  const confirmed = String(given.confirm).split(',');
+  const hasAll = names.every((name) => confirmed.some((one) => one.trim() === name));
+  return ways[way].by.some((option) => given[option] && (option !== 'confirm' || hasAll));
+}
+
+/** Returns if the change may run. Otherwise throws UsageError or OnlyShown, with the command that gives consent. */
+export async function agree(given: Consent, matter: Matter): Promise<void> {
+  if (isAgreed(given, matter)) return;
+  const { way = 'question', what, names = [], pinned } = matter;
+  const { by, otherwise, neverAsks, lead = 'Nothing was changed. To run it' }: Way = ways[way];
+  matter.show?.();
+  // With --json, what was shown is the command's one result.
+  const asks = !neverAsks && !(otherwise === 'show' && given.json) && isAtTerminal();
+  if (asks && (await saysYes(matter))) return;
+  const consent: OtherOptions =
+    names.length > 0 && by.includes('confirm') ? { '--confirm': names.join() } : { [flags[by[0]]]: true };
+  const advice = `${lead}: ${again({ ...pinned, ...consent })}`;
+  if (otherwise === 'show') throw new OnlyShown(advice);
+  if (asks) throw new Declined();
+  if (otherwise === 'refuse') throw new UsageError(`${what} ${advice}`);
+  note(`warning: ${what} Use --yes to avoid this warning.`);
+}
+
+async function saysYes({ what = '', names = [], question }: Matter): Promise<boolean> {
+  if (question !== undefined || names.length === 0) return confirm(question ?? `${what} Do it?`.trimStart());
+  for (const name of names) if (!(await confirmName(what, name))) return false;
+  return true;
 }
 
 /** Refuses a wrong name in `--confirm`, even if no confirmation is needed. Throws UsageError. */
@@ -35,17 +88,39 @@ export function refuseOtherName({ confirm }: Consent, name: string): void {
     throw new UsageError(`--confirm says "${confirm}", not "${name}". Nothing was changed.`);
 }
 
-/** Returns if the person confirms. Otherwise throws UsageError, with a command that confirms. */
-export async function agree(given: Consent, { what, name, isTyped, scriptsMay }: Matter): Promise<void> {
-  if (name !== undefined) refuseOtherName(given, name);
-  if (given.yes === true || given.confirm !== undefined) return;
-  if (isAtTerminal()) {
-    if (await (isTyped && name !== undefined ? confirmName(what, name) : confirm(`${what} Do it?`))) return;
-    throw new Declined();
-  }
-  const consent: OtherOptions = isTyped && name !== undefined ? { '--confirm': name } : { '--yes': true };
-  if (scriptsMay !== true) throw new UsageError(`${what} To confirm: ${again(consent)}`);
-  note(`warning: ${what} Use --yes to avoid this warning.`);
+interface Preview {
+  readonly title: string;
+  /** The steps, in order. */
+  readonly runs: readonly string[];
+  readonly warnings: readonly string[];
+  readonly refusals: readonly string[];
+  readonly remedies?: readonly Remedy[] | undefined;
+}
+
+/** Like `agree`, for a change with steps. `more`: lines after them. Throws CommandFailure with all refusals. */
+export async function agreeToPreview(
+  given: Consent,
+  preview: Preview,
+  { more = [], refusalsAdvise = false, ...rest }: Matter & { more?: readonly string[]; refusalsAdvise?: boolean } = {},
+): Promise<void> {
+  const { title, runs, warnings, refusals } = preview;
+  const advice = refusalsAdvise && { nextStep: 'Nothing was changed.' };
+  checkRefusals(preview, { message: `${title}: ${refusals.join(' ')}`, step: 'preview', ...advice });
+  const notes = [...warnings.map((warning) => `note: ${warning}`), ...hintsFor(preview)];
+  const lines = () => [`${title}:`, runs.map((line, at) => `  ${at + 1}. ${line}`), more, notes];
+  const matter: Matter = { way: 'preview', show: () => printResult(given, { preview }, lines), ...rest };
+  if (isAgreed(given, matter)) note(...indented(notes));
+  await agree(given, matter);
+}
+
+/** Throws CommandFailure if there are any. */
+export function checkRefusals(
+  { refusals, remedies }: Pick<Preview, 'refusals' | 'remedies'>,
+  facts?: Partial<Failure>,
+): void {
+  if (refusals.length === 0) return;
+  const nextStep = 'Nothing was changed. Fix the problem, then run the command again.';
+  throw new CommandFailure({ kind: 'refused', message: refusals.join(' '), nextStep, remedies, ...facts });
 }
 
 /** Asks before all nodes are restarted one by one, if there are only one or two voters: then writes stop. */
@@ -53,7 +128,7 @@ export async function agreeToRestarts(given: Consent, cluster: ClusterView): Pro
   const voters = votersOf(cluster);
   if (voters > 2) return;
   const what = `Writes stop while nodes restart: ${cluster.name} has ${voters === 1 ? 'one voter' : 'two voters'}.`;
-  await agree(given, { what, scriptsMay: true });
+  await agree(given, { what, way: 'warning' });
 }
 
 /** Asks before a plan is applied to an existing cluster, if the plan restarts nodes. */

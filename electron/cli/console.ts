@@ -15,6 +15,7 @@ import { linesOf } from './lines.ts';
 import { openAppWindow } from './open-window.ts';
 import { loadResources } from './resources.ts';
 import { interrupted } from './signals.ts';
+import { resolveStateDir } from './state-dir.ts';
 
 interface RunningConsole {
   readonly server: ConsoleServer;
@@ -104,17 +105,14 @@ async function runConsole(stateDir: string, port: number): Promise<RunningConsol
 
 const HOW_TO_OPEN = 'Open this address in a browser. It works only once. Ctrl-C stops the console, not the clusters.';
 
-interface ConsoleOptions extends GlobalOptions {
-  readonly stateDir: string;
-}
-
 /** Prints the address and serves the console until Ctrl-C. */
-export async function serveUntilInterrupted({ stateDir, ...options }: ConsoleOptions, port: number): Promise<void> {
+export async function serveUntilInterrupted(options: GlobalOptions, port: number): Promise<void> {
+  const stateDir = resolveStateDir(options.state);
   const running = await addressOfRunning(stateDir);
   if (running !== null) {
     if (port !== 0 && new URL(running).port !== String(port))
       throw new UsageError(`the console already runs on port ${new URL(running).port}. Stop it first, or omit --port`);
-    printResult(options, { ok: true, url: running }, () => running);
+    printResult(options, { url: running }, () => running);
     note('The console is already running. This address opens it again.');
     return;
   }
@@ -124,7 +122,8 @@ export async function serveUntilInterrupted({ stateDir, ...options }: ConsoleOpt
 }
 
 /** Opens the console in Electron, else in a browser window, else prints its address. */
-export async function openConsole({ stateDir, ...options }: ConsoleOptions, { inBrowser = false } = {}): Promise<void> {
+export async function openConsole(options: GlobalOptions, { inBrowser = false } = {}): Promise<void> {
+  const stateDir = resolveStateDir(options.state);
   noteNewFolder(stateDir);
   const electron = inBrowser ? null : await openElectronWindow(stateDir, distDir);
   void interrupted().then(() => electron?.close());
@@ -169,7 +168,7 @@ export async function showBundle(
 
 async function showAddress(server: ConsoleServer, options: GlobalOptions): Promise<void> {
   const url = server.newUrl();
-  printResult(options, { ok: true, url }, () => url);
+  printResult(options, { url }, () => url);
   note(HOW_TO_OPEN);
   await interrupted();
 }

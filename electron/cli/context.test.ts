@@ -25,7 +25,7 @@ it('indents the lines of a log in a message, and writes their control characters
 it('does not begin work that may write in a state folder that is missing', async () => {
   const typo = join(import.meta.dirname, 'no-such-folder');
   const work = vi.fn(async () => {});
-  await expect(withEngine(typo, work)).rejects.toThrow(UsageError);
+  await expect(withEngine({ state: typo }, work)).rejects.toThrow(UsageError);
   expect(work).not.toHaveBeenCalled();
   expect(existsSync(typo)).toBe(false);
 });

@@ -6,9 +6,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ORPCError } from '@orpc/client';
-import { type Failure, failureSchema } from '../contract/model.ts';
+import { type Failure, failureSchema, type HostView } from '../contract/model.ts';
 import { remedySchema } from '../contract/remedies.ts';
-import { failureOf } from '../engine/failures/failure.ts';
+import { type FailureFacts, failureOf } from '../engine/failures/failure.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { again, asCalled, type OtherOptions } from './again.ts';
 import type { AnyEngine } from './engine.ts';
@@ -18,8 +18,7 @@ import { print, printJson } from './output.ts';
 import { answerPrompts } from './prompts.ts';
 import type { ReadingClient } from './reading-client.ts';
 import { wasInterrupted } from './signals.ts';
-import { isUnknownFolder } from './state-dir.ts';
-import { sudoPassword } from './sudo-password.ts';
+import { isUnknownFolder, resolveStateDir } from './state-dir.ts';
 import { isAtTerminal } from './terminal.ts';
 
 export interface GlobalOptions {
@@ -49,13 +48,17 @@ export class Declined extends UsageError {
   }
 }
 
+/** A change was shown and got no consent: exit code 2. What was shown is the result, so this is no failure. */
+export class OnlyShown extends Error {}
+
 /** The command failed: exit code 1. */
 export class CommandFailure extends Error {
   override readonly name = 'CommandFailure';
   readonly failure: Failure;
-  constructor(failure: Failure) {
-    super(failure.message);
-    this.failure = failure;
+  constructor({ kind, message, ...rest }: FailureFacts) {
+    super(message);
+    // Scripts read the same fields of every error.
+    this.failure = { kind, message, host: null, step: null, command: null, exitCode: null, stderr: null, ...rest };
   }
 }
 
@@ -103,20 +106,22 @@ const missing = (stateDir: string) =>
  * the work changes nothing, so it begins again if the engine ends under it. Throws UsageError if the folder is missing.
  */
 export async function withEngine<T>(
-  stateDir: string,
+  { state }: GlobalOptions,
   work: (client: EngineClient) => Promise<T>,
   { isRepeatable = false } = {},
 ): Promise<T> {
+  const stateDir = resolveStateDir(state);
   if (isUnknownFolder(stateDir)) throw new UsageError(`the ${missing(stateDir)}`);
   return await withEngineOf(stateDir, work, isRepeatable);
 }
 
 /** Like `withEngine`, but reads a missing state folder as an empty one. That one is thrown away, so `work` cannot write. */
 export async function withEngineToRead<T>(
-  stateDir: string,
+  { state }: GlobalOptions,
   work: (client: ReadingClient) => Promise<T>,
   { isRepeatable = false } = {},
 ): Promise<T> {
+  const stateDir = resolveStateDir(state);
   if (!isUnknownFolder(stateDir)) return await withEngineOf(stateDir, work, isRepeatable);
   note(`The ${missing(stateDir)}`);
   const empty = mkdtempSync(join(tmpdir(), 'synod-'));
@@ -128,7 +133,11 @@ export async function withEngineToRead<T>(
 }
 
 /** Like `withEngine`, but creates a missing state folder. For commands that may be the first in a new fleet. */
-export async function withEngineAnew<T>(stateDir: string, work: (client: EngineClient) => Promise<T>): Promise<T> {
+export async function withEngineAnew<T>(
+  { state }: GlobalOptions,
+  work: (client: EngineClient) => Promise<T>,
+): Promise<T> {
+  const stateDir = resolveStateDir(state);
   noteNewFolder(stateDir);
   return await withEngineOf(stateDir, work, false);
 }
@@ -154,7 +163,7 @@ async function withEngineOf<T>(
       await provideSudoPassword(client);
       return await answering(client, work);
     } catch (error) {
-      if (!isOver()) throw error;
+      if (!isOver() || error instanceof OnlyShown) throw error;
       if (!isRepeatable || attempt === MOST_ATTEMPTS || wasInterrupted())
         throw engineEnded(isOfCommand, repeating.get(client) ?? {});
       note('The engine that this command shared has ended. Beginning again.');
@@ -164,11 +173,15 @@ async function withEngineOf<T>(
   }
 }
 
+/** The sudo password that was given for all hosts of this command. */
+let sudoPassword: string | null = null;
+export const keepSudoPassword = (password: string | null): void => void (sudoPassword = password);
+
 /** A host that does not answer now shows that where it is needed. */
-async function provideSudoPassword(client: EngineClient): Promise<void> {
-  const secret = sudoPassword();
+export async function provideSudoPassword(client: EngineClient, isMeant = (_host: HostView) => true): Promise<void> {
+  const secret = sudoPassword;
   if (secret === null) return;
-  const { hosts } = await client.fleet.get();
+  const hosts = (await client.fleet.get()).hosts.filter(isMeant);
   await Promise.allSettled(hosts.map(({ hostId }) => client.hosts.provideSecret({ hostId, secret, purpose: 'sudo' })));
 }
 
@@ -179,17 +192,15 @@ function engineEnded(isOfCommand: boolean, options: OtherOptions): CommandFailur
     message: isOfCommand
       ? 'This command shared the engine of another command, whose process has ended.'
       : 'The console that this command was using has stopped.',
-    host: null,
-    step: null,
-    command: null,
-    exitCode: null,
-    stderr: null,
     nextStep: `Run the command again. It does not need the ${isOfCommand ? 'other one' : 'console'}: ${again(options)}`,
   });
 }
 
-export function printResult(options: GlobalOptions, result: unknown, lines: () => Lines): void {
-  if (options.json) printJson(result);
+/** A result is `ok` unless it says otherwise. Then the exit code is 1. */
+export function printResult(options: GlobalOptions, result: object, lines: () => Lines): void {
+  const whole = { ok: true, ...result };
+  if (!whole.ok) process.exitCode = 1;
+  if (options.json) printJson(whole);
   else print(lines());
 }
 

@@ -1,33 +1,22 @@
-/** Finds hosts, clusters and nodes by name or id. Errors list the existing names. */
+/** Finds hosts, clusters and nodes by name or id. Each function throws UsageError, which lists the existing names. */
 import type { FleetSnapshot } from '../contract/fleet.ts';
 import { type ClusterView, type HostView, type NodeView, nameSchema } from '../contract/model.ts';
 import { UsageError } from './context.ts';
+import { parsed } from './options.ts';
+import type { ReadingClient } from './reading-client.ts';
 
-/** Checks a new name. Throws UsageError with the rule. */
-export function parseName(text: string): string {
-  const parsed = nameSchema.safeParse(text);
-  if (!parsed.success) throw new UsageError(`the name "${text}" is not valid: ${parsed.error.issues[0]?.message}`);
-  return parsed.data;
-}
+/** Checks a new name. */
+export const parseName = (text: string): string => parsed(nameSchema, text, `the name "${text}" is not valid`);
 
-export function findHost(fleet: Pick<FleetSnapshot, 'hosts'>, nameOrId: string): HostView {
-  const found = fleet.hosts.find((host) => host.hostId === nameOrId || host.name === nameOrId);
-  if (found === undefined)
-    throw new UsageError(
-      `no host "${nameOrId}". ${known(
-        fleet.hosts.map((host) => host.name),
-        'hosts',
-      )}`,
-    );
+export function findHost({ hosts }: Pick<FleetSnapshot, 'hosts'>, nameOrId: string): HostView {
+  const found = hosts.find((host) => host.hostId === nameOrId || host.name === nameOrId);
+  if (found === undefined) throw new UsageError(`no host "${nameOrId}". ${known(hosts, 'hosts')}`);
   return found;
 }
 
 /** `undefined`: the only cluster. */
 export function findCluster(fleet: FleetSnapshot, nameOrId: string | undefined): ClusterView {
-  const names = known(
-    fleet.clusters.map((cluster) => cluster.name),
-    'clusters',
-  );
+  const names = known(fleet.clusters, 'clusters');
   if (nameOrId === undefined) {
     const [only, ...others] = fleet.clusters;
     if (only !== undefined && others.length === 0) return only;
@@ -39,23 +28,22 @@ export function findCluster(fleet: FleetSnapshot, nameOrId: string | undefined):
   return found;
 }
 
-export function findNode(cluster: ClusterView, nameOrId: string): NodeView {
-  const found = cluster.nodes.find((node) => node.nodeId === nameOrId || node.name === nameOrId);
-  if (found === undefined)
-    throw new UsageError(
-      `no node "${nameOrId}" in ${cluster.name}. ${known(
-        cluster.nodes.map((node) => node.name),
-        'nodes',
-      )}`,
-    );
-  return found;
+/** The cluster as it is stored, without waiting for its hosts. */
+export async function storedCluster(client: ReadingClient, nameOrId: string | undefined): Promise<ClusterView> {
+  return findCluster(await client.fleet.get(), nameOrId);
 }
 
-function known(names: readonly string[], what: string): string {
-  return names.length === 0 ? `There are no ${what} yet.` : `There are: ${names.join(', ')}.`;
+export function findNode({ name, nodes }: ClusterView, nameOrId: string): NodeView {
+  const found = nodes.find((node) => node.nodeId === nameOrId || node.name === nameOrId);
+  if (found === undefined) throw new UsageError(`no node "${nameOrId}" in ${name}. ${known(nodes, 'nodes')}`);
+  return found;
 }
 
 /** Like `findNode`, but also finds former members, whose data is kept. */
 export function findNodeOrFormer(cluster: ClusterView, text: string): { nodeId: string } {
   return cluster.leaving.find(({ name, nodeId }) => name === text || nodeId === text) ?? findNode(cluster, text);
+}
+
+function known(all: readonly { name: string }[], what: string): string {
+  return all.length === 0 ? `There are no ${what} yet.` : `There are: ${all.map(({ name }) => name).join(', ')}.`;
 }

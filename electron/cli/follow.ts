@@ -1,7 +1,7 @@
 import type { Operation, OperationStep } from '../contract/model.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { again, commandLine } from './again.ts';
-import { CommandFailure, Interrupted, note, stopOf } from './context.ts';
+import { CommandFailure, type GlobalOptions, Interrupted, note, printResult, stopOf } from './context.ts';
 import { hintsFor } from './hints.ts';
 import { linesOf } from './lines.ts';
 import { clearLive, isTerminal, showLive } from './output.ts';
@@ -63,28 +63,30 @@ export async function follow(
     ended.failure ?? {
       kind: 'unknownOutcome',
       message: `${ended.title}: ${ended.outcome ?? `ended as ${ended.state}`}`,
-      host: null,
-      step: null,
-      command: null,
-      exitCode: null,
-      stderr: null,
       nextStep: 'Check the status, then run the command again.',
     },
   );
 }
 
-/** The outcome of an operation that succeeded, with the commands for what is left to do. */
-export function describeOutcome(operation: Operation): string[] {
-  return [operation.outcome ?? operation.title, ...hintsFor(operation)];
+/** Prints the outcome, with the commands for what is left to do. `more`: further fields for `--json`. */
+export function printOutcome(given: GlobalOptions, operation: Operation, more?: object): void {
+  printResult(given, { ...more, operation }, () => [operation.outcome ?? operation.title, hintsFor(operation)]);
 }
 
-const nowhere = { host: null, step: null, command: null, exitCode: null, stderr: null };
+/** Follows an operation to its end, and prints its outcome. */
+export async function finish(
+  given: GlobalOptions,
+  client: EngineClient,
+  started: Promise<{ operationId: string }>,
+  more?: object,
+): Promise<void> {
+  printOutcome(given, await follow(client, (await started).operationId), more);
+}
 
 function goesOn(operation: Operation | null): Interrupted {
   const clusterId = operation?.clusterId ?? null;
   const stop = clusterId === null ? '' : `\nTo stop it: ${commandLine(['cluster', 'stop-operation', clusterId])}`;
   return new Interrupted({
-    ...nowhere,
     kind: 'interrupted',
     message: `This command has stopped. "${operation?.title ?? 'The operation'}" continues in the running console.`,
     nextStep: `The console shows its progress. For the result: ${commandLine(['audit', '--limit', '1'])}${stop}`,
@@ -98,7 +100,7 @@ export function stoppedBy(
 ): Interrupted {
   const isTold = failure !== null && failure.kind !== 'aborted';
   return new Interrupted({
-    ...(failure ?? nowhere),
+    ...failure,
     // The command that was running did not fail, and it may be a script of many lines.
     ...(!isTold && { command: null }),
     kind: 'interrupted',

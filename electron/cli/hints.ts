@@ -1,9 +1,10 @@
 /** Commands that people can copy, for the remedies that the engine recommends and for some kinds of failures. */
+
+import { USUAL_REVISION_BUMP } from '../contract/backup.ts';
 import type { Failure } from '../contract/model.ts';
 import type { Remedy } from '../contract/remedies.ts';
-import { again, commandLine, type OtherOptions } from './again.ts';
-import { USUAL_REVISION_BUMP } from '../contract/backup.ts';
 import type { ReseedCommand } from '../contract/reseed-command.ts';
+import { again, commandLine, type OtherOptions } from './again.ts';
 
 /** A short lead, then either the words of a command, or options that are added to the typed command. */
 type Hint = readonly [lead: string, command: string[] | OtherOptions];
@@ -33,7 +34,7 @@ function forStore(cluster: string, options: Record<string, string | true>): Hint
 const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   showStatus: ({ cluster }) => ['To see the status', ['cluster', 'status', cluster]],
   showAccess: ({ cluster }) => ['To see the addresses for clients', ['cluster', 'access', cluster]],
-  showClients: ({ cluster }) => ['To see who calls', ['clients', '--cluster', cluster]],
+  showClients: ({ cluster }) => ['To see the clients', ['clients', '--cluster', cluster]],
   showLog: ({ cluster, node }) => ['To see the log', ['node', 'log', node, '--cluster', cluster]],
   showPlan: ({ cluster }) => ['To see the plan', ['cluster', 'plan', cluster]],
   showHost: ({ host }) => ['To see the health of the host', ['host', 'health', host]],
@@ -84,11 +85,11 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   rotateCertificates: ({ cluster }) => ['To replace the certificates', ['cluster', 'rotate-certificates', cluster]],
   saveKeys: ({ cluster }) => ['To export the key', ['cluster', 'export-keys', cluster, '--out', `${cluster}.keys`]],
   replaceAuthority: ({ cluster }) => [
-    'To bring in a new authority',
+    'To bring in a new CA',
     ['cluster', 'rotate-certificates', cluster, '--authority', '--hold'],
   ],
   replaceLostAuthority: ({ cluster }) => [
-    'If the key is lost',
+    'If the CA key is lost',
     ['cluster', 'rotate-certificates', cluster, '--authority'],
   ],
   continueAuthority: ({ cluster }) => ['To go on', ['cluster', 'rotate-certificates', cluster, '--authority']],

@@ -54,3 +54,5 @@ export function labelled(label: string, text: string): string[] {
 export function paragraphs(parts: readonly Lines[]): Lines[] {
   return parts.flatMap((part, at) => (at === 0 ? [part] : ['', part]));
 }
+
+export const indented = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`);

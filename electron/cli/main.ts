@@ -2,6 +2,7 @@
 import { CommanderError } from 'commander';
 import { asCalled } from './again.ts';
 import {
+  CommandFailure,
   Declined,
   failureIn,
   type GlobalOptions,
@@ -59,10 +60,8 @@ function report(error: unknown): number {
   const refuse = (kind: 'usage' | 'interrupted', text: string, details: readonly string[] = []): void => {
     const message = asCalled(text);
     const nextStep = kind === 'usage' ? 'Correct the command, then run it again.' : 'Run the command again.';
-    // Scripts read the same fields of every error.
-    const nowhere = { host: null, step: null, command: null, exitCode: null, stderr: null };
-    const whole = [message, ...details].join('\n');
-    if (isJson()) printJson({ ok: false, error: { kind, message: whole, ...nowhere, nextStep } });
+    const { failure } = new CommandFailure({ kind, message: [message, ...details].join('\n'), nextStep });
+    if (isJson()) printJson({ ok: false, error: failure });
     // Commander has already printed its errors.
     if (!(error instanceof CommanderError)) note(`synod: ${message}`, ...details.map((line) => `  ${line}`));
   };

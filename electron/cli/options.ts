@@ -1,6 +1,22 @@
-/** Rules for the options of all commands. */
-import type { Command } from 'commander';
-import { UsageError } from './context.ts';
+/** Options that many commands share, parsers for values, and the rules for all options. */
+import { type Command, InvalidArgumentError } from 'commander';
+import type * as z from 'zod';
+import { readFingerprint } from '../contract/fingerprint.ts';
+import { type Period, periodNotice } from '../contract/period.ts';
+import { type Bounds, readDuration, type Unreadable } from '../contract/quantities.ts';
+import { readEnd, readTime } from '../contract/times.ts';
+import type { Values } from './command.ts';
+import { note, UsageError } from './context.ts';
+
+export const clusterOption = { '--cluster <cluster>': 'the cluster, if there are several' };
+export const whyOption = { '--why <text>': 'the reason, for the audit' };
+export const yesOption = { '--yes': 'run without asking' };
+
+/** `what`: the kind of thing whose name `--confirm` takes. */
+export function consentOptions<What extends string>(what: What) {
+  const named = { [`--confirm <${what}>`]: 'like --yes, but only if it names what is changed' };
+  return { ...yesOption, ...(named as Record<`--confirm <${What}>`, string>) };
+}
 
 /** For options that can be repeated: collects all values. */
 export function collect(value: string, before: string[] = []): string[] {
@@ -10,6 +26,75 @@ export function collect(value: string, before: string[] = []): string[] {
 /** For options with comma-separated values: repeating the option adds values. */
 export function joinByComma(value: string, before?: string): string {
   return before === undefined ? value : `${before},${value}`;
+}
+
+export const repeated = (about: string) => ({ about: `${about}; repeatable`, parse: collect });
+export const commaList = (about: string) => ({ about: `${about}; comma-separated`, parse: joinByComma });
+export const required = (about: string) => ({ about, isRequired: true as const });
+export const portNumber = (about: string) => ({ about, parse: wholeNumber(1, 65535) });
+
+export const passphraseOption = { '--passphrase-stdin': 'read the passphrase from stdin' };
+export const outOption = { '--out <file>': required('the file to create; it must not exist') };
+
+export function wholeNumber(min: number, max: number): (text: string) => number {
+  return (text) => {
+    const value = Number(text);
+    if (!Number.isInteger(value) || value < min || value > max)
+      throw new InvalidArgumentError(`give a whole number from ${min} to ${max}.`);
+    return value;
+  };
+}
+
+/** The value that was read, or commander's error with the cause. */
+export function accepted(value: number | Unreadable): number {
+  if (typeof value === 'number') return value;
+  throw new InvalidArgumentError(`${value.message}.`);
+}
+
+/** A duration in whole milliseconds. */
+export const duration = (bounds: Bounds) => (text: string) => accepted(readDuration(text, { ...bounds, step: 1 }));
+
+/** A duration in whole milliseconds, which is also what a number without a unit means. */
+export function milliseconds({ min, max }: { min: number; max: number }): (text: string) => number {
+  return (text) => accepted(readDuration(text, { bare: 'ms', min, max, step: 1 }));
+}
+
+/** The parser of an option with a host key's fingerprint. */
+export function parseFingerprint(typed: string): string {
+  const read = readFingerprint(typed);
+  if (typeof read === 'string') return read;
+  throw new InvalidArgumentError(`${read.message}.`);
+}
+
+/** Throws UsageError. */
+export function parsed<T>(schema: z.ZodType<T>, value: unknown, what: string): T {
+  const result = schema.safeParse(value);
+  if (result.success) return result.data;
+  throw new UsageError(`${what}: ${result.error.issues[0]?.message}`);
+}
+
+export const periodOptions = (since: string) => ({
+  '--from <time>': { about: 'start: how long ago (15m, 3d), a time (14:02), or a date and time', default: since },
+  '--to <time>': { about: 'end, in the same form', default: 'now' },
+});
+type PeriodOptions = Values<ReturnType<typeof periodOptions>>;
+
+/** Throws UsageError. */
+export function periodOf({ from, to }: PeriodOptions, nowUnixMs = Date.now()): Period {
+  const [fromUnixMs, toUnixMs] = [readTime(from, { nowUnixMs }), readEnd(from, to, { nowUnixMs })];
+  if (typeof fromUnixMs !== 'number') throw new UsageError(`--from ${from}: ${fromUnixMs.message}`);
+  if (typeof toUnixMs !== 'number') throw new UsageError(`--to ${to}: ${toUnixMs.message}`);
+  if (fromUnixMs > toUnixMs) throw new UsageError('--from must not be later than --to');
+  return { fromUnixMs, toUnixMs };
+}
+
+/** The same for a period of the history. Says so if the history cannot hold all of it. */
+export function keptPeriodOf(given: PeriodOptions): Period {
+  const nowUnixMs = Date.now();
+  const period = periodOf(given, nowUnixMs);
+  const notice = periodNotice(period, nowUnixMs);
+  if (notice !== null) note(notice);
+  return period;
 }
 
 /** Options whose value may be empty, because it is free text. */

@@ -19,7 +19,7 @@ async function written(work: () => unknown, { isTTY = true } = {}): Promise<stri
 }
 
 it.for([
-  ['a result', () => printResult({}, null, () => [[FOREIGN]]), `${AS_TEXT}\n`],
+  ['a result', () => printResult({}, {}, () => [[FOREIGN]]), `${AS_TEXT}\n`],
   ['a note', () => note(FOREIGN), `${AS_TEXT}\n`],
   ['a question', () => tell(FOREIGN), `${AS_TEXT}\n`],
   ['the log', () => engineLog().warn(FOREIGN), `synod: ${AS_TEXT}\n`],
@@ -37,7 +37,7 @@ it('leaves the letters of all scripts, joined emoji and backslashes as they are'
 it('prints JSON that has the same value, without control characters', async () => {
   const json = await written(() => printResult({ json: true }, { why: FOREIGN }, () => []));
   expect(json).toMatch(/^[ -~]+\n$/);
-  expect(JSON.parse(json)).toEqual({ why: FOREIGN });
+  expect(JSON.parse(json)).toEqual({ ok: true, why: FOREIGN });
 });
 
 it("indents every line of a host's error output", async () => {

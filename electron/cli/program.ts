@@ -1,32 +1,79 @@
-/** All commands and options of `synod`. Each file in `commands/` adds some. */
+/** All commands and options of `synod`. Each file in `commands/` has some. */
 import { Command, Help, type OutputConfiguration } from 'commander';
-import { addAlertCommands } from './commands/alert.ts';
-import { addAuthCommands } from './commands/auth.ts';
-import { addCaCommands } from './commands/ca.ts';
-import { addClientsCommand } from './commands/clients.ts';
-import { addClusterCommands } from './commands/cluster.ts';
-import { addCompletionCommand } from './commands/completion.ts';
-import { addDemoCommand } from './commands/demo.ts';
-import { addDrillCommands } from './commands/drill.ts';
-import { addFailoverCommand } from './commands/failover.ts';
-import { addFaultCommands } from './commands/fault.ts';
-import { addHelpCommand } from './commands/help.ts';
-import { addHistoryCommands } from './commands/history.ts';
-import { addHostCommands } from './commands/host.ts';
-import { addIncidentCommands } from './commands/incident.ts';
-import { addKeyValueCommands } from './commands/kv.ts';
-import { addLabCommands } from './commands/lab.ts';
-import { addLeaseCommands } from './commands/lease.ts';
-import { addNodeCommands } from './commands/node.ts';
-import { addRunbookCommand } from './commands/runbook.ts';
-import { addServeCommands } from './commands/serve.ts';
-import { addSlotsCommand } from './commands/slots.ts';
-import { addStatusCommand } from './commands/status.ts';
-import { type GlobalOptions, note, UsageError } from './context.ts';
+import { group } from './command.ts';
+import { adoptCommands } from './commands/adopt.ts';
+import { alertCommands } from './commands/alert.ts';
+import { authCommands } from './commands/auth.ts';
+import { backupCommands } from './commands/backup.ts';
+import { certificateCommands } from './commands/certificates.ts';
+import { clientsCommand } from './commands/clients.ts';
+import { clusterCommands } from './commands/cluster.ts';
+import { clusterFileCommand } from './commands/cluster-file.ts';
+import { configureCommand } from './commands/configure.ts';
+import { consoleCommands } from './commands/console.ts';
+import { drillCommands } from './commands/drill.ts';
+import { faultCommands } from './commands/fault.ts';
+import { helpCommands } from './commands/help.ts';
+import { historyCommands } from './commands/history.ts';
+import { hostCommands } from './commands/host.ts';
+import { checkCommand } from './commands/host-check.ts';
+import { healthCommand } from './commands/host-health.ts';
+import { importCommand } from './commands/host-import.ts';
+import { loginCommands } from './commands/host-login.ts';
+import { incidentCommands } from './commands/incident.ts';
+import { bundleCommands } from './commands/incident-bundle.ts';
+import { keyCommands } from './commands/kv.ts';
+import { keyFileCommands } from './commands/kv-files.ts';
+import { keyHistoryCommands } from './commands/kv-history.ts';
+import { leaseCommands } from './commands/lease.ts';
+import { memberCommands } from './commands/members.ts';
+import { nodeCommands } from './commands/node.ts';
+import { planCommands } from './commands/plan.ts';
+import { restoreCommands } from './commands/restore.ts';
+import { slotsCommand } from './commands/slots.ts';
+import { statusCommands } from './commands/status.ts';
+import { whatIfCommands } from './commands/what-if.ts';
+import { type GlobalOptions, keepSudoPassword, note, UsageError } from './context.ts';
 import { checkOptionValues } from './options.ts';
-import { secretFromStdin } from './secret.ts';
-import { keepSudoPassword } from './sudo-password.ts';
+import { secretFromStdin } from './text-input.ts';
 import { sayUsageAfterErrors } from './wrong-use.ts';
+
+/** In the order of the help. */
+const commands = [
+  consoleCommands,
+  group('host', 'manage the hosts of the fleet'),
+  loginCommands,
+  importCommand,
+  hostCommands,
+  checkCommand,
+  healthCommand,
+  group('cluster', 'create, change and inspect clusters'),
+  planCommands,
+  clusterFileCommand,
+  statusCommands,
+  clusterCommands,
+  configureCommand,
+  memberCommands,
+  backupCommands,
+  restoreCommands,
+  adoptCommands,
+  clientsCommand,
+  nodeCommands,
+  faultCommands,
+  drillCommands,
+  incidentCommands,
+  whatIfCommands,
+  bundleCommands,
+  alertCommands,
+  historyCommands,
+  slotsCommand,
+  keyCommands,
+  keyHistoryCommands,
+  keyFileCommands,
+  leaseCommands,
+  authCommands,
+  certificateCommands,
+].flat();
 
 export function createProgram(version: string, output: OutputConfiguration): Command {
   const program = new Command('synod')
@@ -36,6 +83,8 @@ export function createProgram(version: string, output: OutputConfiguration): Com
     .option('--json', 'print one JSON object on stdout')
     .option('--sudo-password-stdin', 'read the sudo password from stdin, for hosts where sudo asks')
     .exitOverride()
+    // Commander's own takes only one word, and no topics.
+    .helpCommand(false)
     // Omits "[options]", which all commands have, to leave room for the descriptions.
     .configureHelp({
       minWidthToWrap: 20,
@@ -52,29 +101,7 @@ export function createProgram(version: string, output: OutputConfiguration): Com
       throw new UsageError("the console asks for sudo's password when it needs it; omit --sudo-password-stdin");
     keepSudoPassword(await secretFromStdin('--sudo-password-stdin', "sudo's password: "));
   });
-  addDemoCommand(program);
-  addServeCommands(program);
-  addLabCommands(program);
-  addHostCommands(program);
-  addClusterCommands(program);
-  // `synod status` is short for `synod cluster status`.
-  addStatusCommand(program, program);
-  addClientsCommand(program);
-  addNodeCommands(program);
-  addFailoverCommand(program);
-  addFaultCommands(program);
-  addDrillCommands(program);
-  addIncidentCommands(program);
-  addAlertCommands(program);
-  addHistoryCommands(program);
-  addSlotsCommand(program);
-  addKeyValueCommands(program);
-  addLeaseCommands(program);
-  addAuthCommands(program);
-  addCaCommands(program);
-  addRunbookCommand(program);
-  addCompletionCommand(program);
-  addHelpCommand(program);
+  for (const add of [...commands, ...helpCommands(program)]) add(program);
   checkOptionValues(program, note);
   sayUsageAfterErrors(program);
   return program;

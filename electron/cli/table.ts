@@ -1,7 +1,6 @@
+import type { Cell, Columns } from '../contract/tables.ts';
 import { type Colour, type Lines, printable } from './lines.ts';
 import { stdoutColumns } from './output.ts';
-
-type Cell = string | number | null;
 
 const GAP = '  ';
 /** Columns whose values are coloured. */
@@ -12,15 +11,17 @@ const colours: readonly (readonly [RegExp, Colour])[] = [
   [/^(warn|unknown|minority|hostKeyUnknown)\b/, 'yellow'],
 ];
 
+/** null: there are no rows. */
+export function table<Row>(rows: readonly Row[], columns: Columns<Row>): Lines | null {
+  const cells = rows.map((row) => Object.values(columns).map((cellOf) => cellOf(row)));
+  return rows.length === 0 ? null : grid(Object.keys(columns), cells);
+}
+
 /**
  * Formats rows as aligned columns. `null` is shown as "unknown". If the terminal is too narrow, long texts wrap within
  * their column, but words are never split, because they may be paths to copy.
  */
-export function table(
-  headers: readonly string[],
-  rows: readonly (readonly Cell[])[],
-  columns = stdoutColumns(),
-): Lines {
+export function grid(headers: readonly string[], rows: readonly (readonly Cell[])[], columns = stdoutColumns()): Lines {
   const cells = rows.map((row) => row.map((cell) => (cell === null ? 'unknown' : printable(String(cell)))));
   const widths = fit([headers, ...cells], columns);
   const isJudged = headers.map((header) => judged.has(header));

@@ -1,8 +1,12 @@
-/** Reads the small files that a command names. Each function throws UsageError. */
+/** Reads the small files and secrets that a command is given. Each function throws UsageError. */
+import { CERTIFICATE_FILE_BYTES, certificateFileText } from '../contract/cas.ts';
 import { decodeText, SECRET_FILE_BYTES } from '../contract/text-file.ts';
+import { readCertificates } from '../engine/certificates/ca-files.ts';
 import { readSmallFile, readSmallStream } from '../engine/computer/small-file.ts';
+import { failureOf } from '../engine/failures/failure.ts';
 import { UsageError } from './context.ts';
 import { localPath } from './local-path.ts';
+import { ask, inTurn, isAtTerminal } from './terminal.ts';
 
 const sourceOf = (given: string) => (given === '-' ? 'standard input' : given);
 
@@ -32,4 +36,44 @@ export async function readText(
 /** A message does not repeat the path, which may be the secret itself by mistake. */
 export async function readSecretFile(given: string, option: string): Promise<string> {
   return decodeText(await readBytes(given, SECRET_FILE_BYTES, `the file of ${option}`));
+}
+
+/** The first line of stdin. At a terminal, asks for it without echo. Throws UsageError if there is none. */
+export async function secretFromStdin(option: string, question: string): Promise<string> {
+  return (await readingsOfSecret(option, question)).secret;
+}
+
+/** `undecoded`: as earlier releases read it, which took all bytes for UTF-8 and kept a byte order mark. */
+export async function readingsOfSecret(
+  option: string,
+  question: string,
+): Promise<{ secret: string; undecoded?: string }> {
+  if (isAtTerminal()) {
+    const secret = await inTurn(() => ask({ text: question, echo: false }));
+    if (secret) return { secret };
+    throw new UsageError(`${option}: nothing was typed`);
+  }
+  const bytes = await readBytes('-', SECRET_FILE_BYTES, `the input of ${option}`);
+  const [secret = ''] = decodeText(bytes).split('\n');
+  if (secret === '') throw new UsageError(`${option}: nothing came from stdin`);
+  const [undecoded = ''] = String(bytes).split(/\r?\n/);
+  return undecoded === secret ? { secret } : { secret, undecoded };
+}
+
+/** A file with certificates or a key, as the engine takes it. */
+export async function readCertificateFile(name: string): Promise<string> {
+  return certificateFileText(await readBytes(name, CERTIFICATE_FILE_BYTES));
+}
+
+export function readCertificateFiles(names: readonly string[]): Promise<string[]> {
+  return Promise.all(names.map(readCertificateFile));
+}
+
+/** Only the certificates of a file, as PEM. */
+export async function readAuthorities(name: string): Promise<string> {
+  const found = await readCertificates([await readCertificateFile(name)]).catch((error: unknown) => {
+    const { message, nextStep } = failureOf(error);
+    throw new UsageError(`${name}: ${message} ${nextStep}`);
+  });
+  return found.join('');
 }

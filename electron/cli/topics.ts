@@ -5,26 +5,18 @@ export const topics: Readonly<Record<string, string>> = {
 2   wrong use; nothing was changed
 130 interrupted with Ctrl-C; 143 by SIGTERM, 129 by SIGHUP
 
-Some commands have more exit codes. Their --help lists all of them:
-  cluster plan, cluster apply     2 changes are pending, 3 refused, 64 wrong use
-  cluster status --exit-code      3 impaired, 4 stopped, 5 unknown
-  cluster add-node, remove-node, replace-node, move-node, adopt,
-  cluster restore --into, undo-restore, recover
-                                  2 the change was only shown`,
+Some commands have more, which their --help lists. A change that was only shown
+ends with 2. For cluster plan and cluster apply, wrong use is 64.`,
 
-  consent: `Commands that stop writes or delete data ask for confirmation. So do add-node,
-host change and host check --fix, after they have shown what they would do.
+  consent: `Commands that stop writes, delete data or show a preview ask first. At a terminal,
+answer yes or no, or type the name of what is deleted.
 
-At a terminal, answer yes or no. If nodes and their data are deleted, type the
-name of what is deleted.
-
-In a script, use --yes to confirm. Without it, nothing is changed and the exit
-code is 2. Exception: node stop, failover and partitions also run without --yes,
-with a warning on stderr, because older scripts rely on it.
-
---confirm NAME works like --yes, but only if the name is correct.
-
-Commands in a drill's file need --allow-commands; --yes does not allow them.`,
+A script passes --yes, or --confirm NAME where it is offered. Otherwise nothing is
+changed, and the exit code is 2. Exceptions:
+  node stop and kill, restarts, failover and partitions run anyway, with a warning.
+  Changes of members need --yes, also beside --confirm.
+  A cluster file that deletes nodes needs --confirm with their names.
+  Commands in a drill's file need --allow-commands.`,
 
   environment: `SYNOD_STATE      the state folder, if there is no --state option
 SYNOD_LOG        log level of the engine: debug, info, warn or error; logs are
@@ -37,7 +29,7 @@ SSH_AUTH_SOCK    the SSH agent for logins`,
 
   files: `On this computer:
   ~/.local/state/synod    the state folder: hosts, clusters, trusted host keys,
-                          history, each cluster's certificate authority, and
+                          history, each cluster's CA key, and
                           the company's intermediates. Back it up.
   ~/.cache/synod          files that can be downloaded again
   ~/.ssh/config, ~/.ssh/known_hosts

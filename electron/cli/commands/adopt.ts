@@ -1,107 +1,92 @@
-/** `synod cluster adopt|export-keys|import-keys`: shares a cluster with another console. */
+/** Shares a cluster with another console. */
 import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import type { Command } from 'commander';
-import { type Adoption, passphraseSchema, MAX_SEALED_CHARACTERS } from '../../contract/adoption.ts';
-import { createPrivateFile, syncFolder } from '../../engine/computer/private-files.ts';
-import type { EngineClient } from '../../serve/engine-socket.ts';
-import { again } from '../again.ts';
 import {
-  failureIn,
-  type GlobalOptions,
-  note,
-  planExitCodes,
-  printResult,
-  UsageError,
-  withEngine,
-  withEngineAnew,
-} from '../context.ts';
-import { findCluster, findHost } from '../find.ts';
-import type { Lines } from '../lines.ts';
+  type Adoption,
+  hasMajorityAnswered,
+  MAX_SEALED_CHARACTERS,
+  passphraseSchema,
+  type SharedRecord,
+} from '../../contract/adoption.ts';
+import { adoptedColumns } from '../../contract/tables.ts';
+import { createPrivateFile, syncFolder } from '../../engine/computer/private-files.ts';
+import { command } from '../command.ts';
+import { agree } from '../consent.ts';
+import { failureIn, note, printResult, UsageError } from '../context.ts';
+import { findHost, storedCluster } from '../find.ts';
+import { withHints } from '../hints.ts';
+import { type Lines, labelled } from '../lines.ts';
 import { localPath } from '../local-path.ts';
-import { collect } from '../options.ts';
-import { readingsOfSecret, secretFromStdin } from '../secret.ts';
-import { resolveStateDir } from '../state-dir.ts';
+import { clusterOption, outOption, passphraseOption, repeated } from '../options.ts';
 import { table } from '../table.ts';
 import { ask, inTurn, isAtTerminal } from '../terminal.ts';
-import { readText } from '../text-input.ts';
+import { readingsOfSecret, readText, secretFromStdin } from '../text-input.ts';
 
-interface AdoptOptions {
-  readonly host: string[];
-  readonly cluster?: string;
-  readonly authority?: string;
-  readonly yes?: boolean;
-}
-
-export function addAdoptCommands(program: Command, cluster: Command): void {
-  const stateDir = () => resolveStateDir(program.opts<GlobalOptions>().state);
-  const inEngine = <T>(work: (client: EngineClient) => Promise<T>) => withEngine(stateDir(), work);
-
-  cluster
-    .command('adopt')
-    .description('take over a cluster, or the changes of another console, from the record on its hosts')
-    .requiredOption('--host <host>', 'a host of the fleet with a node of the cluster; can be repeated', collect)
-    .option('--cluster <cluster>', 'name or id, if the hosts have several clusters')
-    .option('--authority <SHA256:…>', 'the expected fingerprint of its certificate authority; export-keys prints it')
-    .option('--yes', 'take over the record that is found')
-    .addHelpText(
-      'after',
-      '\nExit codes: 0 taken over, or nothing to take over; 1 failed; 2 only shown, because --yes is missing.',
-    )
-    .action(async (given: AdoptOptions) => {
-      await inEngine(async (client) => {
-        await adopt(client, program.opts(), given);
-      });
-    });
-
-  cluster
-    .command('export-keys')
-    .argument('<cluster>')
-    .description(
-      "write the key of the cluster's certificate authority to an encrypted file, for another console or a loss of this one",
-    )
-    .requiredOption('--out <file>', 'the file to create; it must not exist yet')
-    .option('--passphrase-stdin', 'read the passphrase from stdin')
-    .action(async (name: string, given: { out: string; passphraseStdin?: boolean }) => {
-      await inEngine(async (client) => {
-        const { clusterId } = findCluster(await client.fleet.get(), name);
-        const passphrase = await newPassphrase(given.passphraseStdin === true);
-        const { authority } = await writeNew(given.out, () => client.clusters.exportKeys({ clusterId, passphrase }));
-        await client.clusters.noteKeysSaved({ clusterId, authority });
-        printResult(
-          program.opts(),
-          { ok: true, file: given.out, authority },
-          () =>
-            `The key of ${name} is in ${given.out}, encrypted. Fingerprint of the certificate authority: ${authority}`,
+export const adoptCommands = [
+  command('cluster adopt', {
+    about: "take over a cluster, or another console's changes, from the record on its hosts",
+    options: {
+      '--host <host>': { ...repeated('a host with one of its nodes'), isRequired: true },
+      '--authority <SHA256:…>': 'the expected fingerprint of its CA; export-keys prints it',
+      '--yes': 'take it over; otherwise it is only shown, with exit code 2',
+      ...clusterOption,
+    },
+    async run(given, client) {
+      const fleet = await client.fleet.get();
+      const names = given.host.flatMap((list) => list.split(','));
+      const hostIds = names.map((name) => findHost(fleet, name.trim()).hostId);
+      const request = { hostIds, cluster: given.cluster ?? null, authority: given.authority ?? null };
+      const found = await client.clusters.lookToAdopt(request);
+      const show = () => printResult(given, { adopted: false, adoption: found }, () => describe(found));
+      await agree(given, { way: 'adoption', show });
+      const { digest, newHosts } = found;
+      const adoption = { ...(await client.clusters.adopt({ ...request, digest })), newHosts };
+      printResult(given, { adopted: true, adoption }, () => [describe(found), `${adoption.name} is taken over.`]);
+      for (const { name } of newHosts)
+        note(
+          `${name} was added. Trust its host key (synod host trust ${name}), then run adopt again to get its certificates.`,
         );
+    },
+  }),
+  command('cluster export-keys <cluster>', {
+    about: 'write the CA key to an encrypted file, for another console or as a backup',
+    options: { ...outOption, ...passphraseOption },
+    async run({ out: file, ...given }, client) {
+      const { clusterId, name } = await storedCluster(client, given.cluster);
+      const passphrase = await newPassphrase(given.passphraseStdin === true);
+      const { authority } = await writeNew(file, () => client.clusters.exportKeys({ clusterId, passphrase }));
+      await client.clusters.noteKeysSaved({ clusterId, authority });
+      const text = `The CA key of ${name} is in ${file}, encrypted. Fingerprint of the CA: ${authority}`;
+      printResult(given, { file, authority }, () => text);
+    },
+  }),
+  command('cluster import-keys <file>', {
+    about: 'import a file of export-keys, before or after adopting the cluster',
+    options: passphraseOption,
+    engine: 'anew',
+    async run({ file, ...given }, client) {
+      const { text: sealed } = await readText(file, { what: 'a file of keys', maxCharacters: MAX_SEALED_CHARACTERS });
+      const { secret, undecoded } = given.passphraseStdin
+        ? await readingsOfSecret('--passphrase-stdin', 'Passphrase: ')
+        : { secret: await asked('Passphrase: ') };
+      const taken = await client.clusters.importKeys({ sealed, passphrase: secret }).catch((error: unknown) => {
+        // An earlier release may have sealed the file.
+        if (undecoded === undefined || failureIn(error).kind !== 'wrongPassphrase') throw error;
+        return client.clusters.importKeys({ sealed, passphrase: undecoded });
       });
-    });
-
-  cluster
-    .command('import-keys')
-    .argument('<file>')
-    .description('import a file written by export-keys, before or after adopting the cluster')
-    .option('--passphrase-stdin', 'read the passphrase from stdin')
-    .action(async (file: string, given: { passphraseStdin?: boolean }) => {
-      await withEngineAnew(stateDir(), async (client) => {
-        const { text: sealed } = await readText(file, { what: 'a file of keys', maxCharacters: MAX_SEALED_CHARACTERS });
-        const { secret, undecoded } = given.passphraseStdin
-          ? await readingsOfSecret('--passphrase-stdin', 'Passphrase: ')
-          : { secret: await asked('Passphrase: ') };
-        const taken = await client.clusters.importKeys({ sealed, passphrase: secret }).catch((error: unknown) => {
-          // An earlier release may have sealed the file.
-          if (undecoded === undefined || failureIn(error).kind !== 'wrongPassphrase') throw error;
-          return client.clusters.importKeys({ sealed, passphrase: undecoded });
-        });
-        printResult(
-          program.opts(),
-          { ok: true, ...taken },
-          () =>
-            `This console now has the key of ${taken.name}. Fingerprint of the certificate authority: ${taken.authority}`,
-        );
-      });
-    });
-}
+      const text = `This console now has the CA key of ${taken.name}. Fingerprint of the CA: ${taken.authority}`;
+      printResult(given, taken, () => text);
+    },
+  }),
+  command('cluster shared <cluster>', {
+    about: 'show which console is changing the cluster, and whether this one is up to date',
+    async run(given, client) {
+      const { clusterId } = await storedCluster(client, given.cluster);
+      const shared = await client.clusters.shared({ clusterId });
+      printResult(given, { shared }, () => describeShared(shared));
+    },
+  }),
+];
 
 /** Returns once the file is on its disk. It is created first, so that a wrong path exports nothing. */
 async function writeNew<T extends { sealed: string }>(name: string, exportKeys: () => Promise<T>): Promise<T> {
@@ -124,28 +109,6 @@ async function writeNew<T extends { sealed: string }>(name: string, exportKeys: 
   }
 }
 
-async function adopt(client: EngineClient, options: GlobalOptions, given: AdoptOptions): Promise<void> {
-  const fleet = await client.fleet.get();
-  const hostIds = given.host.flatMap((names) => names.split(',')).map((name) => findHost(fleet, name.trim()).hostId);
-  const request = { hostIds, cluster: given.cluster ?? null, authority: given.authority ?? null };
-  const found = await client.clusters.lookToAdopt(request);
-  if (!given.yes) {
-    printResult(options, { ok: true, adopted: false, adoption: found }, () => describe(found));
-    note(`Nothing was taken over. To take it over: ${again({ '--yes': true })}`);
-    process.exitCode = planExitCodes.pending;
-    return;
-  }
-  const adopted = await client.clusters.adopt({ ...request, digest: found.digest });
-  printResult(options, { ok: true, adopted: true, adoption: { ...adopted, newHosts: found.newHosts } }, () => [
-    describe(found),
-    `${adopted.name} is taken over.`,
-  ]);
-  for (const { name } of found.newHosts)
-    note(
-      `${name} was added. Trust its host key (synod host trust ${name}), then run adopt again to get its certificates.`,
-    );
-}
-
 const standings: Readonly<Record<Adoption['standing'], string>> = {
   new: 'new to this console',
   behind: 'changed by another console since this one last read it',
@@ -155,25 +118,15 @@ const standings: Readonly<Record<Adoption['standing'], string>> = {
 function describe(found: Adoption): Lines {
   const { lastOperation: last } = found;
   const when = new Date(last.startedAtUnixMs).toISOString();
-  const believed = found.isAuthorityKnown
-    ? 'known to this console'
-    : 'new to this console: compare it with the other one';
+  const known = found.isAuthorityKnown ? 'known to this console' : 'new to this console: compare it with the other one';
   return [
     `${found.name} (${found.clusterId}), ${found.place} place, record ${found.sequence}: ${standings[found.standing]}`,
-    `certificate authority ${found.authority}, ${believed}`,
+    `CA ${found.authority}, ${known}`,
     found.hasKey
-      ? 'its key is on this console: all commands work'
-      : 'its key is not on this console: status, kv, backup, restart, failover and destroy work. For the rest, use import-keys, or rotate-certificates --authority if the key is lost',
+      ? 'the CA key is on this console: all commands work'
+      : 'the CA key is not on this console: status, kv, backup, restart, failover and destroy work. For the rest, use import-keys, or rotate-certificates --authority if the key is lost',
     `last: "${last.title}" by ${last.who} at ${when}: ${last.result}`,
-    table(
-      ['node', 'address', 'host', 'seen'],
-      found.members.map((one) => [
-        one.name,
-        one.address,
-        one.hostId === null ? `${one.host} (new)` : one.host,
-        one.state,
-      ]),
-    ),
+    table(found.members, adoptedColumns) ?? [],
     ...found.differences.map((difference) => `differs: ${difference}`),
   ];
 }
@@ -193,4 +146,23 @@ async function asked(question: string): Promise<string> {
   const answer = await inTurn(() => ask({ text: question, echo: false }));
   if (answer === null) throw new UsageError('no passphrase was given');
   return answer;
+}
+
+function describeShared(shared: SharedRecord): Lines {
+  const { behind, lock, record, hosts, unreached } = shared;
+  const isKnown = hasMajorityAnswered(shared);
+  const by = lock?.owner == null ? '' : ` by ${lock.owner.who}: "${lock.owner.title}"`;
+  const noLock = isKnown
+    ? 'no console is changing the cluster'
+    : 'it is unknown whether a console is changing the cluster';
+  const upToDate = isKnown ? 'this console is up to date' : 'it is unknown whether this console is up to date';
+  return [
+    lock === null ? noLock : `lock on ${lock.host}: ${lock.state}${by}, ${lock.leftSeconds} s left`,
+    record === null
+      ? 'no record was found'
+      : `record ${record.sequence}: "${record.title}" by ${record.who} at ${new Date(record.startedAtUnixMs).toISOString()}: ${record.result}`,
+    behind === null ? upToDate : [behind.message, labelled('  next: ', withHints(behind))],
+    `${hosts - unreached.length} of ${hosts} hosts answered`,
+    ...unreached,
+  ];
 }

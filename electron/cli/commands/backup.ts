@@ -1,198 +1,140 @@
-/** `synod cluster backup|restore` and `synod backup verify`. */
-import type { Command } from 'commander';
-import { type BackupContent, revisionBumpSchema, USUAL_REVISION_BUMP } from '../../contract/backup.ts';
+/** Backups: those taken by hand, and those that the nodes take by themselves. */
+import { type BackupStore, backupStoreSchema, recipientsSchema } from '../../../cluster-node/contract/backups.ts';
+import { formatBytes } from '../../../cluster-node/contract/wording.ts';
+import type { BackupContent, ListedBackup } from '../../contract/backup.ts';
+import {
+  type BackupChange,
+  describeBackupSettings,
+  describeCopies,
+  KEEP_FORMS,
+  readKeep,
+  type ScheduledBackup,
+  type ScheduledBackups,
+  showKeep,
+} from '../../contract/scheduled-backups.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
-import {
-  addSourceOptions,
-  locationOf,
-  openBackup,
-  recipientsOf,
-  type SourceOptions,
-  sourceOptionNames,
-} from '../backup-source.ts';
-import {
-  addClusterOptions,
-  type ClusterOptions,
-  newCluster,
-  refuseDifferences,
-  refuseIgnoredCas,
-} from '../cluster-options.ts';
-import { type GlobalOptions, note, printResult, UsageError, withEngine, withEngineToRead } from '../context.ts';
-import { findCluster, findNodeOrFormer, parseName } from '../find.ts';
-import { follow, waitingFor } from '../follow.ts';
+import { locationOf, openBackup, s3LoginOf, s3Options, s3PartsOf, sourceOptions } from '../backup-source.ts';
+import { command, group, type Values } from '../command.ts';
+import { note, printResult, UsageError, withEngine } from '../context.ts';
+import { findCluster, findNodeOrFormer, storedCluster } from '../find.ts';
+import { finish, waitingFor } from '../follow.ts';
 import { localPath } from '../local-path.ts';
-import { collect, joinByComma } from '../options.ts';
-import { resolveStateDir } from '../state-dir.ts';
-import { addInPlaceOptions, addSetAsideCommands, type InPlaceOptions, restoreInPlace } from './restore-in-place.ts';
-import { addScheduledBackupCommands } from './scheduled-backups.ts';
-import { wholeNumber } from './lab.ts';
+import { observedCluster } from '../observed.ts';
+import { parsed, repeated, required, wholeNumber, whyOption } from '../options.ts';
+import type { ReadingClient } from '../reading-client.ts';
+import { knownByOption } from './data.ts';
 
-const KEPT = `
-The file comes from \`synod cluster backup\` or from \`etcdctl snapshot save\`.
-For a scheduled backup, give its name or location from \`synod backup list\`.
-The cluster gets all keys with their values, versions and revisions, and all
-leases, users and roles. Its revision is raised and its history compacted, so
-that clients which have seen later revisions read again. A damaged file is
-refused before any host is changed.
+export const generationOption = {
+  '--generation <number>': {
+    about: 'use this earlier data, from "synod cluster set-aside"',
+    parse: wholeNumber(1, 1_000_000),
+  },
+};
+const toOption = { '--to <file>': required('the file to create; only you can read it') };
+const listOptions = {
+  '--cluster <name>': 'like the argument',
+  '--from <place>': 'those in a URL of S3, in HOST:/FOLDER or in a local folder; needs no cluster',
+  ...s3Options,
+};
+const configureOptions = {
+  '--keep <ages>': `keep one for each of so many ${KEEP_FORMS} (default: ${showKeep()})`,
+  '--encrypt-to <key>': repeated('a public key of age, or off'),
+  '--to <store>':
+    'https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX] for S3, a folder on every host, or off',
+  ...s3Options,
+  ...whyOption,
+};
 
-With --into, the cluster keeps its hosts, ports, certificates and settings, so
-clients go on with the files that they have. Its present data is set aside, and
-\`synod cluster undo-restore\` goes back to it. Without --confirm or --yes, it only
-shows what would change, and exits with 2. If it is interrupted, run it again,
-or give it up with \`synod cluster abandon\`.
-
-With --name and --hosts, a new cluster is created, with a new id, new nodes and
-new certificates. With --bump-revision 0, its revision and history stay as in the
-backup. If it is interrupted, run it again. Without the file,
-\`synod cluster create NAME --hosts …\` continues it.`;
-
-/** The options of `restore` that go with --into. All others describe a new cluster. */
-const IN_PLACE = new Set(['into', 'yes', 'confirm', 'why']);
-
-interface RestoreOptions extends ClusterOptions, InPlaceOptions, SourceOptions {
-  readonly name?: string;
-  readonly into?: string;
-  readonly bumpRevision: string;
-}
-
-interface BackupOptions {
-  readonly to: string;
-  readonly force?: boolean;
-  readonly asKnownBy?: string;
-  readonly generation?: number;
-  readonly encryptTo?: string[];
-  readonly why?: string;
-}
-
-export function addBackupCommands(program: Command, cluster: Command): void {
-  const stateDir = () => resolveStateDir(program.opts<GlobalOptions>().state);
-
-  cluster
-    .command('backup')
-    .argument('<cluster>')
-    .description('save all acknowledged writes to a file on this computer')
-    .requiredOption('--to <file>', 'the file to create; only you can read it')
-    .option('--force', 'replace an existing file')
-    .option(
-      '--as-known-by <node>',
-      'read from this node only; works without a majority, but the last changes may be missing',
-    )
-    .option(
-      '--generation <number>',
-      'save earlier data instead, from `synod cluster set-aside`',
-      wholeNumber(1, 1_000_000),
-    )
-    .option('--encrypt-to <key>', 'encrypt it to this public key of age; can be repeated', collect)
-    .option('--why <text>', 'the reason, for the audit')
-    .action(async (name: string, given: BackupOptions) => {
+export const backupCommands = [
+  command('cluster backup <cluster>', {
+    about: 'save all acknowledged writes to a file on this computer',
+    options: {
+      ...toOption,
+      '--force': 'replace an existing file',
+      '--encrypt-to <key>': repeated('a public key of age'),
+      ...knownByOption,
+      ...generationOption,
+      ...whyOption,
+    },
+    engine: 'none',
+    run({ force = false, generation, why = null, ...given }) {
       const backUp = async (client: EngineClient): Promise<void> => {
-        const cluster = findCluster(await client.fleet.get(), name);
-        const { clusterId } = cluster;
+        const cluster = await storedCluster(client, given.cluster);
         const asKnownBy = given.asKnownBy === undefined ? null : findNodeOrFormer(cluster, given.asKnownBy).nodeId;
-        const path = localPath(given.to);
-        const recipients = recipientsOf(given.encryptTo ?? []);
-        const order = { clusterId, path, force: given.force ?? false, asKnownBy, recipients, why: given.why ?? null };
-        const operation = await follow(
-          client,
-          (await client.backups.take({ ...order, generation: given.generation })).operationId,
-        );
-        printResult(program.opts(), { ok: true, path, operation }, () => operation.outcome ?? `Saved to ${path}.`);
+        const [path, recipients] = [localPath(given.to), recipientsOf(given.encryptTo ?? [])];
+        const order = { clusterId: cluster.clusterId, path, force, asKnownBy, recipients, generation, why };
+        await finish(given, client, client.backups.take(order), { path });
       };
-      await withEngine(stateDir(), backUp, { isRepeatable: true });
-    });
+      return withEngine(given, backUp, { isRepeatable: true });
+    },
+  }),
+  group('backup', 'list and check backups, and set up scheduled ones'),
+  command('backup list [cluster]', {
+    about: 'list backups, wherever they are, newest first',
+    options: listOptions,
+    engine: 'reading',
+    async run(given, client) {
+      const { backups, unknown } = await findBackups(client, given);
+      printResult(given, { backups, unknown }, () =>
+        backups.length === 0 ? 'This console knows of no backup.' : backups.map((one) => describe(one, given)),
+      );
+      for (const { place, reason } of unknown) note(`unknown: ${place} could not be read: ${reason}.`);
+    },
+  }),
+  command('backup configure <cluster>', {
+    about: 'set retention, encryption and store of scheduled backups, without a restart',
+    options: configureOptions,
+    notes: 'To set how often: synod cluster configure CLUSTER --backup-every 6h',
+    async run(given, client) {
+      const { clusterId, name, backups } = await storedCluster(client, given.cluster);
+      const { settings = {} } = backups ?? {};
+      const change = await changeOf(given, settings.store);
+      if (Object.keys(change).length === 0)
+        throw new UsageError(`give at least one option. Backups of ${name} are ${describeBackupSettings(settings)}`);
+      await finish(given, client, client.backups.configure({ ...change, clusterId, why: given.why ?? null }));
+      note(`To try it: ${commandLine(['backup', 'test', name])}`);
+    },
+  }),
+  command('backup test <cluster>', {
+    about: 'take a scheduled backup now and send it to the store',
+    async run(given, client) {
+      const { clusterId } = await observedCluster(client, given.cluster);
+      await finish(given, client, client.backups.test({ clusterId }));
+    },
+  }),
+  command('backup save <backup>', {
+    about: 'copy a scheduled backup to this computer, as it is',
+    options: { ...toOption, ...s3Options },
+    engine: 'reading',
+    async run(given, client) {
+      const request = { from: locationOf(given.backup), login: await s3LoginOf(given), to: localPath(given.to) };
+      const { path } = await waitingFor('fetching the backup', client.backups.save(request));
+      printResult(given, { path }, () => `Saved to ${path}.`);
+    },
+  }),
+  command('backup verify <file>', {
+    about: 'check that a backup is complete, and show its content',
+    options: sourceOptions,
+    engine: 'reading',
+    async run(given, client) {
+      const path = await openBackup(client, given.file, given);
+      const manifest = await waitingFor(`reading ${given.file}`, client.backups.verify({ path }));
+      printResult(given, { manifest }, () => describeContent(manifest));
+    },
+  }),
+];
 
-  const restore = cluster
-    .command('restore')
-    .argument('<file>')
-    .description('restore a backup into a cluster, or as a new one')
-    .option('--into <cluster>', 'replace the data of this cluster');
-  addClusterOptions(
-    addSourceOptions(addInPlaceOptions(restore))
-      .option('--name <name>', 'name of the new cluster')
-      .option('--hosts <hosts>', 'its hosts: names, separated by commas', joinByComma)
-      .option('--bump-revision <number>', 'raise the revision by this amount', String(USUAL_REVISION_BUMP)),
-  )
-    .addHelpText('after', KEPT)
-    .action(async (file: string, given: RestoreOptions) => {
-      refuseMixed(restore, given);
-      const revisionBump = parseBump(given);
-      const { into } = given;
-      if (into !== undefined)
-        return withEngine(stateDir(), async (client) => {
-          const source = {
-            kind: 'backup',
-            path: await openBackup(client, file, given),
-            name: locationOf(file),
-          } as const;
-          await restoreInPlace(client, { name: into, source, revisionBump }, { given, options: program.opts() });
-        });
-      const name = parseName(given.name ?? '');
-      await withEngine(stateDir(), async (client) => {
-        refuseIgnoredCas(client, given);
-        const fleet = await client.fleet.get();
-        const request = await newCluster(fleet, name, given);
-        const unfinished = fleet.clusters.find((one) => one.name === name && one.lifecycle === 'incomplete');
-        if (unfinished) refuseDifferences(fleet, unfinished, given);
-        const path = await openBackup(client, file, given);
-        const started = await waitingFor(`reading ${file}`, client.backups.restore({ ...request, path, revisionBump }));
-        note(describe(started.manifest));
-        if (revisionBump > 0)
-          note(`${name} begins at revision ${started.manifest.revision + revisionBump}; earlier ones are compacted.`);
-        const goOn = commandLine(['cluster', 'create', name, '--hosts', given.hosts ?? '']);
-        const operation = await follow(client, started.operationId, goOn);
-        const { clusterId, manifest } = started;
-        printResult(program.opts(), { ok: true, clusterId, manifest, operation }, () => operation.outcome ?? []);
-      });
-    });
-
-  addSetAsideCommands(program, cluster);
-
-  const backup = program.command('backup').description('list and check backups, and set up scheduled ones');
-  addScheduledBackupCommands(program, backup);
-
-  addSourceOptions(backup.command('verify'))
-    .argument('<file>')
-    .description('check that a backup is complete, and show its content')
-    .action(async (file: string, given: SourceOptions) => {
-      await withEngineToRead(stateDir(), async (client) => {
-        const path = await openBackup(client, file, given);
-        const manifest = await waitingFor(`reading ${file}`, client.backups.verify({ path }));
-        printResult(program.opts(), { ok: true, manifest }, () => describe(manifest));
-      });
-    });
-}
-
-/** Throws UsageError unless the options describe either a restore in place or a new cluster. */
-function refuseMixed(restore: Command, { into, name, hosts }: RestoreOptions): void {
-  const isInPlace = into !== undefined;
-  const stray = restore.options.find((option) => {
-    const key = option.attributeName();
-    return (
-      !['bumpRevision', ...sourceOptionNames].includes(key) &&
-      restore.getOptionValueSource(key) === 'cli' &&
-      IN_PLACE.has(key) !== isInPlace
-    );
-  });
-  if (stray !== undefined)
-    throw new UsageError(
-      isInPlace
-        ? `${stray.long} describes a new cluster, and --into keeps everything but the data`
-        : `${stray.long} needs --into`,
-    );
-  if (!isInPlace && (name === undefined || hosts === undefined))
-    throw new UsageError('give --into CLUSTER to restore in place, or both --name and --hosts for a new cluster');
-}
-
-function parseBump({ bumpRevision: text, into }: RestoreOptions): number {
-  const least = into === undefined ? 0 : USUAL_REVISION_BUMP;
-  if (/^\d+$/.test(text) && revisionBumpSchema.min(least).safeParse(Number(text)).success) return Number(text);
-  throw new UsageError(
-    `--bump-revision takes a whole number from ${least} to ${revisionBumpSchema.maxValue}, not "${text}"`,
+/** Collects public keys of age. The message does not repeat the value, which may be a secret key by mistake. */
+function recipientsOf(texts: readonly string[]): string[] {
+  return parsed(
+    recipientsSchema,
+    texts.flatMap((text) => text.split(',')),
+    '--encrypt-to',
   );
 }
 
-function describe(manifest: BackupContent): string {
+export function describeContent(manifest: BackupContent): string {
   if ('format' in manifest) {
     const { format, revision, auth, snapshotBytes, snapshotSha256 } = manifest;
     return [
@@ -207,4 +149,64 @@ function describe(manifest: BackupContent): string {
     `taken from ${nodeName} (${nodeVersion}) at ${new Date(createdAtUnixMs).toISOString()}; ${snapshotBytes} bytes,`,
     `SHA-256 ${manifest.snapshotSha256}`,
   ].join(' ');
+}
+
+async function findBackups(client: ReadingClient, given: Values<typeof listOptions>) {
+  const { cluster, from } = given;
+  const login = await s3LoginOf(given);
+  if (from === undefined && login !== undefined) throw new UsageError('a login for S3 needs --from');
+  const fleet = await client.fleet.get();
+  const chosen = cluster === undefined || from !== undefined ? null : findCluster(fleet, cluster);
+  const asked: Promise<ScheduledBackups>[] =
+    from === undefined
+      ? (chosen ? [chosen] : fleet.clusters).map(({ clusterId }) => client.backups.scheduled({ clusterId }))
+      : [client.backups.stored({ location: locationOf(from), login })];
+  const found = await waitingFor('looking for backups', Promise.all(asked));
+  const byHand = from === undefined ? await client.backups.list({ clusterId: chosen?.clusterId ?? null }) : [];
+  const scheduled = found
+    .flatMap(({ backups }) => backups)
+    .filter(({ clusterName, clusterId }) => chosen !== null || [undefined, clusterName, clusterId].includes(cluster))
+    .map((one) => ({ ...one, isScheduled: true, isThere: true, isKnownOnly: false }));
+  return {
+    backups: [...byHand.map((one) => ({ ...one, isScheduled: false })), ...scheduled].sort(
+      (a, b) => b.createdAtUnixMs - a.createdAtUnixMs,
+    ),
+    unknown: found.flatMap(({ unknown }) => unknown),
+  };
+}
+
+function describe(backup: ListedBackup | ScheduledBackup, { from }: Values<typeof listOptions>): string {
+  const { clusterName, createdAtUnixMs, revision, snapshotBytes, path } = backup;
+  const when = `${new Date(createdAtUnixMs).toISOString().slice(0, 19)}Z`;
+  const head = `${when}  ${clusterName}  revision ${revision}  ${formatBytes(snapshotBytes)}`;
+  if ('copies' in backup)
+    return `${head}  ${from === undefined ? `${backup.name}  (${describeCopies(backup)})` : path}`;
+  return `${head}  ${path}${backup.isCutOff ? '  (cut off)' : backup.isThere ? '' : '  (no longer there)'}`;
+}
+
+/** Options for S3 that are not given stay as they are, unless the endpoint changes. Throws UsageError. */
+async function changeOf(
+  given: Values<typeof configureOptions>,
+  before: BackupStore | undefined,
+): Promise<BackupChange> {
+  const { encryptTo } = given;
+  const keep = given.keep === undefined ? undefined : readKeep(given.keep);
+  if (keep === null) throw new UsageError(`--keep takes ${KEEP_FORMS}, each up to 1000`);
+  const recipients = encryptTo && (encryptTo.join() === 'off' ? null : recipientsOf(encryptTo));
+  const change = { ...(keep && { keep }), ...(recipients !== undefined && { recipients }) };
+  const { secretKey, sessionToken, ...login } = await s3PartsOf(given);
+  const isOfLogin = (secretKey ?? sessionToken) !== undefined || Object.keys(login).length > 0;
+  const to = given.to?.replace(/\/+$/, '') ?? (isOfLogin && before?.kind === 's3' ? before.url : undefined);
+  if (to === undefined || to === 'off' || to.startsWith('/')) {
+    if (isOfLogin) throw new UsageError('a login for S3 needs --to with a URL');
+    if (to === undefined) return change;
+    return { ...change, store: to === 'off' ? null : parsed(backupStoreSchema, { kind: 'folder', path: to }, '--to') };
+  }
+  if (!/^https?:\/\//.test(to))
+    throw new UsageError('--to takes https://HOST[:PORT]/BUCKET[/PREFIX], an absolute path on the hosts, or off');
+  const kept = before?.kind === 's3' && URL.parse(to)?.origin === new URL(before.url).origin ? before : null;
+  if (kept === null && login.accessKey === undefined)
+    throw new UsageError('S3 needs --s3-access-key and --s3-secret-stdin');
+  const store = parsed(backupStoreSchema, { ...kept, ...login, kind: 's3', url: to }, 'the store');
+  return { ...change, store, ...(secretKey !== undefined && { secretKey }), ...(sessionToken && { sessionToken }) };
 }

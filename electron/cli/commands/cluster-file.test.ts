@@ -1,9 +1,11 @@
 /** A file adds its host while another command adds one of its own. */
-import { expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { EngineClient } from '../../serve/engine-socket.ts';
+import { keepSudoPassword } from '../context.ts';
 import { addHosts } from './cluster-file.ts';
 
-vi.mock('../sudo-password.ts', () => ({ sudoPassword: () => 'secret' }));
+beforeAll(() => keepSudoPassword('secret'));
+afterAll(() => keepSudoPassword(null));
 
 async function addBesideAnother(answer: () => Promise<unknown>) {
   const hosts: object[] = [];

@@ -1,37 +1,80 @@
-/** `synod drill run`: checks all drills and gets consent for them, then runs one after the other. */
+/** Finds the drills that a command names, checks all and gets consent for them, then runs one after the other. */
+import { randomInt } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import {
   type DrillOrder,
   type DrillPreview,
   type DrillReport,
   type GivenDrill,
+  MAX_DRILL_CHARACTERS,
+  MAX_REPEATS,
+  MAX_SEED,
   seedAfter,
 } from '../../contract/drills.ts';
-import type { Failure } from '../../contract/model.ts';
+import { type Failure, operationIdSchema } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { again } from '../again.ts';
-import { agree, type Consent, refuseOtherName } from '../consent.ts';
-import { CommandFailure, Declined, failureIn, type GlobalOptions, note, printResult, UsageError } from '../context.ts';
+import type { Given } from '../command.ts';
+import { agree, isAgreed, refuseOtherName } from '../consent.ts';
+import { CommandFailure, failureIn, note, printResult, UsageError } from '../context.ts';
 import { follow } from '../follow.ts';
 import { hintsFor } from '../hints.ts';
 import { paragraphs } from '../lines.ts';
 import { localPath } from '../local-path.ts';
 import { observedCluster } from '../observed.ts';
+import { clusterOption, consentOptions, wholeNumber, whyOption } from '../options.ts';
 import { print } from '../output.ts';
+import type { ReadingClient } from '../reading-client.ts';
 import { interrupt, onFirstInterrupt, wasInterrupted } from '../signals.ts';
-import { table } from '../table.ts';
-import { confirm, isAtTerminal } from '../terminal.ts';
-import { writeJunit, writePage } from './drill-files.ts';
-import { seeded } from './drill-input.ts';
-import { describeCommands, describeReport } from './drill-text.ts';
+import { grid } from '../table.ts';
+import { readText } from '../text-input.ts';
+import { describeCommands, describeReport, writeJunit, writePage } from './drill-text.ts';
 
-export interface RunOptions extends GlobalOptions, Consent {
-  readonly cluster?: string;
-  readonly seed?: number;
-  readonly repeat?: number;
-  readonly report?: string;
-  readonly junit?: string;
-  readonly allowCommands?: boolean;
-  readonly why?: string;
+export const drillArgument = { drill: 'a file, "-" for stdin, a name from "drill list", or the id of a run' };
+export const drillOptions = {
+  ...clusterOption,
+  '--seed <number>': { about: 'the same seed gives the same targets and times', parse: wholeNumber(0, MAX_SEED) },
+};
+export const repeatOption = {
+  '--repeat <times>': {
+    about: 'runs, each with the next seed, until one does not pass',
+    parse: wholeNumber(1, MAX_REPEATS),
+  },
+};
+export const runOptions = {
+  ...drillOptions,
+  ...repeatOption,
+  '--report <file>': 'write HTML about the first run that does not pass, or else the last',
+  '--junit <file>': 'write all runs as JUnit XML',
+  '--allow-commands': "run the drill's own commands without asking; --yes does not allow them",
+  ...consentOptions('cluster'),
+  '--yes': 'run without asking, even if writes stop or a node is deleted',
+  ...whyOption,
+};
+type RunOptions = Given<typeof runOptions>;
+
+/** `seed`: that of the earlier run, if `given` names one. Throws UsageError. */
+export async function findDrill(
+  client: ReadingClient,
+  given: string,
+): Promise<{ text: string; source: string; seed?: number }> {
+  if (given === '-' || existsSync(localPath(given)))
+    return readText(given, { what: 'a drill file', maxCharacters: MAX_DRILL_CHARACTERS });
+  const drills = await client.drills.list();
+  const found = drills.find(({ name }) => name === given);
+  if (found !== undefined) return { text: found.text, source: given };
+  if (operationIdSchema.safeParse(given).success) {
+    const { text, seed } = await client.drills.report({ operationId: given });
+    return { text, source: given, seed };
+  }
+  throw new UsageError(
+    `there is no file and no drill "${given}". There are: ${drills.map(({ name }) => name).join(', ')}`,
+  );
+}
+
+export async function seeded(client: ReadingClient, given: string, options: { readonly seed?: number }) {
+  const found = await findDrill(client, given);
+  return { ...found, seed: options.seed ?? found.seed ?? randomInt(MAX_SEED) };
 }
 
 /** One drill of the command line, and what has become of it. */
@@ -113,32 +156,23 @@ async function agreedOrder(
   for (const warning of warnings) note(`warning: ${warning}`);
   // A refusal comes back from the engine with its hints, unless an earlier drill removes its cause.
   if (refusals.length === 0) for (const hint of hintsFor(preview)) note(hint);
-  const allowCommands = await agreeToCommands(preview, options);
+  const allowCommands = hasCommands(preview);
+  const question = `Allow the commands of ${preview.name}?`;
+  if (allowCommands) await agree(options, { way: 'commands', what: `${preview.name} runs commands.`, question });
   const what = [stopsWrites, deletesData].filter(Boolean).join(' ');
   const asks = refusals.length === 0 && what !== '';
-  if (asks) await agree(options, { what, name, isTyped: deletesData !== null });
-  const isAgreed = options.yes === true || options.confirm !== undefined;
+  if (asks) await agree(options, { what, names: deletesData === null ? [] : [name] });
   return {
     ...drill,
     allowCommands,
     folder: localPath('.'),
-    mayStopWrites: isAgreed || (asks && stopsWrites !== null),
-    confirmName: isAgreed || asks ? name : null,
+    mayStopWrites: isAgreed(options) || (asks && stopsWrites !== null),
+    confirmName: isAgreed(options) || asks ? name : null,
     why: options.why ?? null,
   };
 }
 
 const hasCommands = ({ commands = [], stepCommands = [] }: DrillPreview) => commands.length + stepCommands.length > 0;
-
-/** Returns whether there are commands. Throws UsageError unless they are allowed. */
-async function agreeToCommands(preview: DrillPreview, { allowCommands }: RunOptions): Promise<boolean> {
-  if (!hasCommands(preview)) return false;
-  if (allowCommands === true) return true;
-  if (!isAtTerminal())
-    throw new UsageError(`${preview.name} runs commands. To allow them: ${again({ '--allow-commands': true })}`);
-  if (await confirm(`Allow the commands of ${preview.name}?`)) return true;
-  throw new Declined();
-}
 
 /** Runs a drill with each of its seeds, until a run does not pass. */
 async function takeTurn(
@@ -195,7 +229,6 @@ async function printTurns(client: EngineClient, turns: readonly Turn[], options:
     return { source, operationId, verdict, summary };
   });
   const ok = drills.every(({ verdict }) => verdict === 'pass');
-  if (!ok) process.exitCode = 1;
   const page = await client.drills.page({ operationId: report.operationId });
   writePage(options.report, { report, page });
   const remedies = error?.remedies?.filter(({ kind }) => kind !== 'showDrillReport');
@@ -204,6 +237,6 @@ async function printTurns(client: EngineClient, turns: readonly Turn[], options:
   printResult(options, { ok, error, report, drills }, () =>
     turns.length === 1
       ? details
-      : paragraphs([...(error ? [`${report.drill}:`, details] : []), table(['drill', 'run', 'result'], rows)]),
+      : paragraphs([...(error ? [`${report.drill}:`, details] : []), grid(['drill', 'run', 'result'], rows)]),
   );
 }

@@ -1,20 +1,15 @@
-/** Previews, predictions and reports of drills as text. */
-import {
-  type DrillOutcome,
-  type DrillPage,
-  type DrillPreview,
-  type DrillReport,
-  type DrillRun,
-  holdsWord,
-  type Prediction,
-} from '../../contract/drills.ts';
+/** Previews, predictions and reports of drills, as text and in the files that options name. */
+import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import type { DrillPage, DrillPreview, DrillReport, DrillRun, Prediction } from '../../contract/drills.ts';
+import { type Columns, expectationColumns, inSeconds, stepColumns } from '../../contract/tables.ts';
+import { JUNIT_HEAD, junitOf, type NotRun } from '../../engine/drills/report/junit.ts';
 import { asCalled } from '../again.ts';
+import { CommandFailure, note } from '../context.ts';
 import { hintsFor } from '../hints.ts';
-import { type Lines, labelled, paragraphs } from '../lines.ts';
-import { table } from '../table.ts';
-
-const indented = (lines: readonly string[]) => lines.map((line) => `  ${line}`);
-const seconds = (ms: number) => `${(ms / 1000).toFixed(3)} s`;
+import { indented, type Lines, labelled, paragraphs } from '../lines.ts';
+import { localPath } from '../local-path.ts';
+import { grid, table } from '../table.ts';
 
 export function describePreview(preview: DrillPreview): Lines {
   return [
@@ -45,47 +40,80 @@ export function describeCommands({ name, commands = [], stepCommands = [] }: Dri
 }
 
 export function describePrediction(prediction: Prediction, seed: number): Lines {
-  const steps = prediction.steps.map(({ startedAtMs, step, outcome }) => [seconds(startedAtMs), step, outcome]);
   return paragraphs([
-    table(['at', 'step', 'outcome'], steps),
-    expectationsOf(prediction),
+    table(prediction.steps, stepColumns) ?? [],
+    table(prediction.expectations, expectationColumns) ?? [],
     prediction.limits,
     `Simulated with seed ${seed}. ${prediction.summary}`,
   ]);
 }
 
 export function describeReport(report: DrillReport, { comparison, outages, disks, again }: DrillPage): Lines {
-  const calls = report.figures.counterexample.map((call) => [
-    call.client,
-    seconds(call.calledAtMs),
-    seconds(call.returnedAtMs),
-    call.text,
-  ]);
+  const requests = table(report.figures.counterexample, {
+    client: (one) => one.client,
+    asked: (one) => inSeconds(one.calledAtMs),
+    answered: (one) => inSeconds(one.returnedAtMs),
+    request: (one) => one.text,
+  });
   return paragraphs([
-    expectationsOf(report),
-    ...(disks ? [[table(disks.head, disks.rows), ...disks.notes]] : []),
-    ...(outages ? [table(outages.head, outages.rows)] : []),
-    ...(calls.length > 0 ? [['Counterexample:', table(['client', 'asked', 'answered', 'call'], calls)]] : []),
-    [table(comparison.head, comparison.rows), ...comparison.notes],
+    table(report.expectations, expectationColumns) ?? [],
+    ...(disks ? [[grid(disks.head, disks.rows), ...disks.notes]] : []),
+    ...(outages ? [grid(outages.head, outages.rows)] : []),
+    ...(requests ? [['Counterexample:', requests]] : []),
+    [grid(comparison.head, comparison.rows), ...comparison.notes],
     report.healing.map(({ text }) => text),
     [report.summary, `To run it again: ${asCalled(again)}`],
   ]);
 }
 
-export function describeRuns(runs: readonly DrillRun[], drill?: string): Lines {
-  if (runs.length === 0) return drill === undefined ? 'No drill has run.' : `There is no report of ${drill}.`;
-  const rows = runs.map((run) => [
-    run.operationId,
-    new Date(run.startedAtUnixMs).toISOString(),
-    run.drill,
-    run.cluster,
-    run.writeGapMs === undefined ? 'unknown' : seconds(run.writeGapMs),
-    run.summary,
-  ]);
-  return table(['run', 'when', 'drill', 'cluster', 'write gap', 'result'], rows);
+export const runColumns: Columns<DrillRun> = {
+  run: (one) => one.operationId,
+  when: (one) => new Date(one.startedAtUnixMs).toISOString(),
+  drill: (one) => one.drill,
+  cluster: (one) => one.cluster,
+  'write downtime': (one) => (one.writeGapMs === undefined ? null : inSeconds(one.writeGapMs)),
+  result: (one) => one.summary,
+};
+
+export function writePage(given: string | undefined, { report, page }: { report: DrillReport; page: DrillPage }): void {
+  if (!given) return;
+  const path = localPath(given);
+  try {
+    // An earlier page is replaced; any other file is not.
+    writeFileSync(path, page.html, { flag: /\.html?$/i.test(path) ? 'w' : 'wx' });
+  } catch (error) {
+    throw cannotWrite(
+      `${report.summary} Cannot write the report to ${path}: ${(error as Error).message}`,
+      `To write it elsewhere: synod drill report ${report.operationId} --html FILE`,
+    );
+  }
+  note(`The report is in ${path}.`);
 }
 
-function expectationsOf({ expectations }: DrillOutcome): Lines {
-  const rows = expectations.map(({ name, wanted, seen, holds }) => [name, wanted, seen, holdsWord(holds)]);
-  return table(['expectation', 'wanted', 'seen', 'holds'], rows);
+export function writeJunit(given: string | undefined, runs: readonly (DrillReport | NotRun)[]): void {
+  if (given === undefined) return;
+  const path = localPath(given);
+  try {
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, junitOf(runs), { flag: mayReplace(path) ? 'w' : 'wx' });
+  } catch (error) {
+    throw cannotWrite(
+      `Cannot write JUnit XML to ${path}: ${(error as Error).message}`,
+      'Give --junit a file that you can write, and whose name ends with .xml.',
+    );
+  }
+}
+
+const LARGEST_JUNIT_BYTES = 32 * 2 ** 20;
+
+/** `--junit drills/*.yaml` must not overwrite the first drill. */
+function mayReplace(path: string): boolean {
+  if (/\.xml$/i.test(path)) return true;
+  const found = statSync(path, { throwIfNoEntry: false });
+  if (!found?.isFile() || found.size > LARGEST_JUNIT_BYTES) return false;
+  return found.size === 0 || readFileSync(path, 'utf8').startsWith(JUNIT_HEAD);
+}
+
+function cannotWrite(message: string, nextStep: string): CommandFailure {
+  return new CommandFailure({ kind: 'cannotWrite', message, nextStep });
 }

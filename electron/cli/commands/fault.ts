@@ -1,121 +1,136 @@
-import { Argument, type Command, InvalidArgumentError, Option } from 'commander';
-import { LONGEST_PAUSE_MS, USUAL_PAUSE_MS } from '../../../cluster-node/contract/fault.ts';
+/** Injects, lists and heals faults. Their kinds and settings come from the faults' descriptions. */
+import { InvalidArgumentError } from 'commander';
+import { faultName, type Link, LONGEST_PAUSE_MS, USUAL_PAUSE_MS } from '../../../cluster-node/contract/fault.ts';
 import { faultLayers } from '../../../cluster-node/contract/fault-description.ts';
 import {
   aboutFault,
   describeFault,
+  type FaultKindName,
   faultKinds,
   faultSettings,
   faultTtl,
+  type SettingName,
 } from '../../../cluster-node/contract/fault-kinds.ts';
 import { formatDuration, listed } from '../../../cluster-node/contract/wording.ts';
+import { type Action, actionSchema } from '../../contract/actions.ts';
 import {
   ABOUT_CLIENTS,
   ABOUT_LAYER,
   bareNumber,
   bareRange,
   bareUnit,
+  faultFields,
   quantityOf,
   readClients,
   readSetting,
 } from '../../contract/fault-forms.ts';
-import { partitionNames } from '../../contract/partitions.ts';
-import { targetRoles } from '../../contract/targets.ts';
+import type { ClusterView, FaultView, NodeView } from '../../contract/model.ts';
+import { between, namedPartition, type PartitionName, partitionNames } from '../../contract/partitions.ts';
+import { findTargetsIn, targetRoles } from '../../contract/targets.ts';
+import { formatTime } from '../../contract/times.ts';
+import type { EngineClient } from '../../serve/engine-socket.ts';
 import { act, actAll } from '../act.ts';
-import { addConsentOption, type Consent } from '../consent.ts';
-import { type GlobalOptions, printResult, UsageError, withEngine, withEngineToRead } from '../context.ts';
-import { actionsOf, checkOrder, type FaultOrder, wordOf } from '../fault-order.ts';
-import { faultTable } from '../fault-table.ts';
+import { command, group, type Values } from '../command.ts';
+import { type GlobalOptions, printResult, UsageError } from '../context.ts';
+import { printOutcome } from '../follow.ts';
+import type { Lines } from '../lines.ts';
 import { observedCluster, observedClusters } from '../observed.ts';
-import { collect } from '../options.ts';
+import { accepted, clusterOption, repeated, yesOption } from '../options.ts';
 import type { ReadingClient } from '../reading-client.ts';
-import { resolveStateDir } from '../state-dir.ts';
-import { accepted } from '../values.ts';
+import { table } from '../table.ts';
 
-type InjectOptions = Consent & Omit<FaultOrder, 'kind' | 'targets'> & { readonly cluster?: string };
+const TARGETS = `names, ids, labels (rack=r1) or roles (${targetRoles.join(', ')}); comma-separated`;
 
-const TARGETS = `names, ids, roles or labels such as rack=r1, separated by commas; roles: ${targetRoles.join(', ')}`;
+const ttlOption = (usualMs: number, limit: string) => ({
+  about: `how long it lasts, in seconds or with a unit; at most ${limit}`,
+  parse: (text: string) => accepted(readSetting(faultTtl, text, 's')),
+  default: usualMs,
+  defaultText: formatDuration(usualMs),
+});
 
-/** `synod fault inject|pause|heal|list`. */
-export function addFaultCommands(program: Command): void {
-  const fault = program.command('fault').description('inject faults for tests; they end by themselves');
-  const stateDir = () => resolveStateDir(program.opts<GlobalOptions>().state);
+const settingOptions = Object.fromEntries(
+  Object.entries(faultSettings).map(([name, setting]) => {
+    const kinds = faultKinds.filter((kind) => describeFault(kind).settings.some((one) => one === name));
+    const what = setting.label.replace(/^[A-Z](?=[a-z])/, (letter) => letter.toLowerCase());
+    const values = `${bareRange(setting)} ${bareUnit(setting)} (default: ${bareNumber(setting, setting.usual)})`;
+    const parse = (text: string) => accepted(readSetting(setting, text));
+    return [
+      `--${name} <${quantityOf(setting)}>`,
+      { about: `${what}, for ${listed(kinds.map(wordOf))}: ${values}`, parse },
+    ];
+  }),
+) as Record<`--${SettingName} <value>`, { about: string; parse: (text: string) => number }>;
 
-  const inject = async (order: InjectOptions & FaultOrder) => {
-    checkOrder(order);
-    await withEngine(stateDir(), async (client) => {
-      const cluster = await observedCluster(client, order.cluster);
-      const operations = await actAll(client, actionsOf(cluster, order), order);
-      const result = { ok: true, operation: operations.at(-1), ...(operations.length > 1 && { operations }) };
-      printResult(program.opts<GlobalOptions>(), result, () =>
-        operations.map(({ outcome, title }) => outcome ?? title),
-      );
-    });
-  };
+const injectOptions = {
+  '--partition <name>': { about: 'the links of a named partition, around the nodes', choices: partitionNames },
+  '--isolate <node>': 'all links of this node, in both directions',
+  '--cut <groups>': 'all links between two groups: "node-1,node-2|node-3"',
+  '--link <pair>': repeated('one directed link: "node-1->node-2"'),
+  '--from <clients>': { about: ABOUT_CLIENTS, parse: addClients },
+  '--in <layer>': { about: ABOUT_LAYER, choices: faultLayers },
+  '--ttl <duration>': ttlOption(faultTtl.usual, formatDuration(faultTtl.max)),
+  ...settingOptions,
+  ...clusterOption,
+  ...yesOption,
+};
+type FaultOrder = Values<typeof injectOptions> & {
+  readonly kind: FaultKindName;
+  readonly targets?: string | undefined;
+};
 
-  const injecting = addConsentOption(fault.command('inject'))
-    .description('disturb links, clients, disks or processes for a limited time')
-    .addArgument(new Argument('[kind]', 'the kind of fault').choices(faultKinds.map(wordOf)).default('partition'))
-    .argument('[nodes]', TARGETS)
-    .option('--cluster <cluster>', 'the cluster, if there are several')
-    .addOption(
-      new Option('--partition <name>', 'the links of a named partition, around the nodes').choices(partitionNames),
-    )
-    .option('--isolate <node>', 'all links of this node, in both directions')
-    .option('--cut <groups>', 'all links between two groups: "node-1,node-2|node-3"')
-    .option('--link <pair>', 'one directed link: "node-1->node-2"; can be repeated', collect)
-    .option('--from <clients>', ABOUT_CLIENTS, addClients)
-    .addOption(new Option('--in <layer>', ABOUT_LAYER).choices(faultLayers))
-    .addOption(ttlOption(faultTtl.usual, `at most ${formatDuration(faultTtl.max)}`))
-    .addHelpText('after', kindsHelp())
-    .action((word: string, targets: string | undefined, given: InjectOptions) =>
-      inject({ ...given, targets, kind: faultKinds.find((kind) => wordOf(kind) === word) ?? 'partition' }),
-    );
-  addSettings(injecting);
+export const faultCommands = [
+  group('fault', 'inject faults for tests; they end by themselves'),
+  command('fault inject [kind] [nodes]', {
+    about: 'inject a network partition, or a fault of links, clients, disks or processes',
+    args: { kind: { about: 'see below', choices: faultKinds.map(wordOf), default: 'partition' }, nodes: TARGETS },
+    options: injectOptions,
+    notes: ['Kinds:', ...faultKinds.map((kind) => `  ${wordOf(kind).padEnd(27)}${aboutFault(kind)}`)].join('\n'),
+    prepare(given) {
+      const kind = faultKinds.find((one) => wordOf(one) === given.kind) ?? 'partition';
+      const order = { ...given, kind, targets: given.nodes };
+      checkOrder(order);
+      return order;
+    },
+    run: (_given, client, order) => inject(order, client),
+  }),
+  command('fault pause <node>', {
+    about: "pause a node's process (SIGSTOP); its connections stay open",
+    args: { node: TARGETS },
+    options: {
+      '--ttl <duration>': ttlOption(USUAL_PAUSE_MS, `${formatDuration(LONGEST_PAUSE_MS.system)} in system folders`),
+      ...clusterOption,
+      ...yesOption,
+    },
+    run: (given, client) => inject({ ...given, targets: given.node, kind: 'pause' }, client),
+  }),
+  command('fault heal [fault]', {
+    about: 'end the fault with this id, or all faults',
+    options: clusterOption,
+    async run({ fault: faultId, ...given }, client) {
+      if (faultId !== undefined) await findCommands(client, faultId);
+      const { clusterId, faults } = await observedCluster(client, given.cluster);
+      if (faultId !== undefined && !faults.some((fault) => fault.faultId === faultId))
+        throw new UsageError(`no fault "${faultId}". For a list: synod fault list`);
+      const action: Action = faultId ? { kind: 'heal', clusterId, faultId } : { kind: 'healAll', clusterId };
+      printOutcome(given, await act(client, action, given));
+    },
+  }),
+  command('fault list', {
+    about: 'list faults and when they end',
+    options: { '--cluster <cluster>': 'only those of this cluster' },
+    engine: 'reading',
+    async run(given, client) {
+      await findCommands(client);
+      const faults = (await observedClusters(client, given.cluster)).flatMap((cluster) => cluster.faults);
+      printResult(given, { faults }, () => faultTable(faults));
+    },
+  }),
+];
 
-  addConsentOption(fault.command('pause'))
-    .argument('<node>', TARGETS)
-    .description("pause a node's process (SIGSTOP); it does not answer, but its connections stay open")
-    .option('--cluster <cluster>', 'the cluster, if there are several')
-    .addOption(
-      ttlOption(USUAL_PAUSE_MS, `at most ${formatDuration(LONGEST_PAUSE_MS.system)} for nodes in system folders`),
-    )
-    .action((targets: string, given: InjectOptions) => inject({ ...given, targets, kind: 'pause' }));
-
-  fault
-    .command('heal')
-    .argument('[fault]', 'id of the fault; default: all faults')
-    .description('end one fault or all faults now')
-    .option('--cluster <cluster>', 'the cluster, if there are several')
-    .action(async (faultId: string | undefined, given: { cluster?: string }) => {
-      const options = program.opts<GlobalOptions>();
-      await withEngine(stateDir(), async (client) => {
-        if (faultId !== undefined) await findCommands(client, faultId);
-        const { clusterId, faults } = await observedCluster(client, given.cluster);
-        if (faultId !== undefined && !faults.some((fault) => fault.faultId === faultId))
-          throw new UsageError(`no fault "${faultId}". For a list: synod fault list`);
-        const operation = await act(
-          client,
-          faultId === undefined ? { kind: 'healAll', clusterId } : { kind: 'heal', clusterId, faultId },
-          {},
-        );
-        printResult(options, { ok: true, operation }, () => operation.outcome ?? operation.title);
-      });
-    });
-
-  fault
-    .command('list')
-    .description('list faults and when they end')
-    .option('--cluster <cluster>', 'only faults of this cluster')
-    .action(async (given: { cluster?: string }) => {
-      const options = program.opts<GlobalOptions>();
-      await withEngineToRead(stateDir(), async (client) => {
-        await findCommands(client);
-        const clusters = await observedClusters(client, given.cluster);
-        const faults = clusters.flatMap((cluster) => cluster.faults);
-        printResult(options, { ok: true, faults }, () => faultTable(faults));
-      });
-    });
+async function inject(order: FaultOrder & GlobalOptions, client: EngineClient): Promise<void> {
+  const operations = await actAll(client, actionsOf(await observedCluster(client, order.cluster), order), order);
+  const result = { operation: operations.at(-1), ...(operations.length > 1 && { operations }) };
+  printResult(order, result, () => operations.map(({ outcome, title }) => outcome ?? title));
 }
 
 function addClients(text: string, before: readonly string[] = []): string[] {
@@ -132,25 +147,98 @@ async function findCommands(client: ReadingClient, wanted?: string): Promise<voi
   await client.drills.findCommands().catch(() => null);
 }
 
-function ttlOption(usualMs: number, limit: string): Option {
-  return new Option('--ttl <duration>', `the fault ends after this time, in seconds or with a unit; ${limit}`)
-    .argParser((text) => accepted(readSetting(faultTtl, text, 's')))
-    .default(usualMs, formatDuration(usualMs));
+/** "slow-disk". */
+export function wordOf(kind: FaultKindName): string {
+  return faultName(kind).toLowerCase().replaceAll(' ', '-');
 }
 
-function addSettings(command: Command): void {
-  for (const [name, setting] of Object.entries(faultSettings)) {
-    const kinds = faultKinds.filter((kind) => describeFault(kind).settings.some((one) => one === name));
-    const what = setting.label.replace(/^[A-Z](?=[a-z])/, (letter) => letter.toLowerCase());
-    const values = `${bareRange(setting)} ${bareUnit(setting)} (default: ${bareNumber(setting, setting.usual)})`;
-    command.option(
-      `--${name} <${quantityOf(setting)}>`,
-      `${what}, for ${listed(kinds.map(wordOf))}: ${values}`,
-      (text) => accepted(readSetting(setting, text)),
-    );
+/** Throws UsageError for targets and options that do not fit the kind. */
+export function checkOrder(order: FaultOrder): void {
+  const { on, settings } = describeFault(order.kind);
+  const word = wordOf(order.kind);
+  const foreign = [
+    ...(Object.keys(faultSettings) as SettingName[]).filter((name) => !settings.includes(name)),
+    ...(on === 'links' ? [] : (['partition', 'isolate', 'cut', 'link'] as const)),
+    ...(on === 'clients' ? [] : (['from', 'in'] as const)),
+  ].find((name) => order[name] !== undefined);
+  if (foreign) throw new UsageError(`--${foreign} does not apply to ${word}`);
+  if (order.targets === undefined) {
+    if (on === 'node' || on === 'nodes' || on === 'clients')
+      throw new UsageError(`name the nodes, such as: synod fault inject ${word} follower`);
+  } else if (on === 'cluster') {
+    throw new UsageError(`${word} takes no nodes: it hits all of them`);
+  } else if (['ring', 'all', 'leader-in-minority'].includes(order.partition ?? '')) {
+    throw new UsageError(`--partition ${order.partition} takes no nodes`);
   }
 }
 
-function kindsHelp(): string {
-  return ['\nKinds:', ...faultKinds.map((kind) => `  ${wordOf(kind).padEnd(27)}${aboutFault(kind)}`)].join('\n');
+/** One action, or one for each node if the kind takes only one. Throws UsageError. */
+function actionsOf(cluster: ClusterView, order: FaultOrder): Action[] {
+  const nodeIds = () => nodesOf(cluster, order.targets ?? '').map(({ nodeId }) => nodeId);
+  const aims = {
+    links: () => [{ links: linksOf(cluster, order) }],
+    node: () => nodeIds().map((nodeId) => ({ nodeId })),
+    nodes: () => [{ nodeIds: nodeIds() }],
+    clients: () => [{ nodeIds: nodeIds(), clients: order.from, actsIn: order.in }],
+    cluster: () => [{}],
+  }[describeFault(order.kind).on]();
+  const fields = { ...faultFields(order.kind, order), clusterId: cluster.clusterId, ttlMs: order.ttl };
+  return aims.map((aim) => actionSchema.parse({ ...fields, ...aim }));
+}
+
+function nodesOf(cluster: ClusterView, text: string): NodeView[] {
+  const found = findTargetsIn(cluster, text);
+  if (typeof found === 'string') throw new UsageError(`in ${cluster.name}, ${found}`);
+  return found;
+}
+
+function linksOf(cluster: ClusterView, order: FaultOrder): Link[] {
+  const slots = (text: string) => nodesOf(cluster, text).map(({ memberSlot }) => memberSlot);
+  const layout = {
+    members: cluster.nodes.map(({ memberSlot }) => memberSlot),
+    leader: cluster.leader?.memberSlot ?? null,
+  };
+  const named = (name: PartitionName, targets: string | undefined) => {
+    const found = namedPartition(name, targets === undefined ? layout : { ...layout, targets: slots(targets) });
+    if (typeof found === 'string') throw new UsageError(`"${name}" selects no link of ${cluster.name}: ${found}`);
+    return found;
+  };
+  const links: Link[] = [];
+  if (order.partition !== undefined || order.targets !== undefined)
+    links.push(
+      ...named(order.partition ?? (order.targets?.toLowerCase() === 'all' ? 'all' : 'isolate'), order.targets),
+    );
+  if (order.isolate !== undefined) links.push(...named('isolate', order.isolate));
+  if (order.cut !== undefined) {
+    const [left, right, ...more] = order.cut.split('|').map(slots);
+    if (left === undefined || right === undefined || more.length > 0)
+      throw new UsageError('--cut needs two groups: "node-1,node-2|node-3"');
+    if (left.some((member) => right.includes(member))) throw new UsageError('a node cannot be in both groups of --cut');
+    links.push(...between([left, right]));
+  }
+  for (const text of order.link ?? []) {
+    const [senders, receivers, ...more] = text.split('->');
+    if (senders === undefined || receivers === undefined || more.length > 0)
+      throw new UsageError('--link needs the form "node-1->node-2"');
+    links.push(...slots(senders).flatMap((from) => slots(receivers).map((to) => ({ from, to }))));
+  }
+  if (links.length === 0)
+    throw new UsageError('select links with --isolate, --cut or --link, or by name with --partition');
+  return [...new Map(links.map((link) => [`${link.from}>${link.to}`, link])).values()];
+}
+
+/** `until` is the deadline of an active fault, or when any other fault ended. Times are local, as `--from` expects. */
+export function faultTable(faults: readonly FaultView[]): Lines {
+  return [
+    table(faults, {
+      fault: (one) => one.faultId,
+      state: (one) => one.state,
+      what: (one) => one.title,
+      from: (one) => formatTime(one.injectedAtUnixMs),
+      until: (one) => formatTime(one.endedAtUnixMs ?? one.healsAtUnixMs),
+    }) ?? 'No faults.',
+    faults.map(({ faultId, command }) =>
+      command?.failure ? `${faultId}: ${command.failure.message} ${command.failure.nextStep}` : [],
+    ),
+  ];
 }

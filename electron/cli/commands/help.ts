@@ -1,27 +1,61 @@
+/** The commands that explain. They need no engine and no state folder. */
+import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
-import { type GlobalOptions, printResult, UsageError } from '../context.ts';
+import { runbookSchema, runbookTitles } from '../../../cluster-node/contract/runbooks.ts';
+import { command, subcommand } from '../command.ts';
+import { bashCompletion } from '../completion/bash.ts';
+import { fishCompletion } from '../completion/fish.ts';
+import { placesOf } from '../completion/words.ts';
+import { zshCompletion } from '../completion/zsh.ts';
+import { printResult, UsageError } from '../context.ts';
 import { linesOf } from '../lines.ts';
 import { topics } from '../topics.ts';
 
-/** `synod help [COMMAND…|TOPIC]`. Replaces commander's help command, which supports only one word and no topics. */
-export function addHelpCommand(program: Command): void {
-  const names = Object.keys(topics).join(', ');
-  program
-    .helpCommand(false)
-    .command('help')
-    .argument('[words...]', `a command, or one of ${names}`)
-    .description(`show help for a command, or for ${names}`)
-    .action((words: string[]) => {
-      const topic = topics[words.join('-')];
-      if (topic !== undefined)
-        return printResult(program.opts<GlobalOptions>(), { ok: true, text: topic }, () => linesOf(topic));
-      let command = program;
-      for (const word of words) {
-        const next = command.commands.find((one) => one.name() === word);
-        if (next === undefined)
-          throw new UsageError(`no help for "${words.join(' ')}". Use a command, or one of ${names}.`);
-        command = next;
+const scripts = { bash: bashCompletion, zsh: zshCompletion, fish: fishCompletion };
+const TOPICS = Object.keys(topics).join(', ');
+
+export const helpCommands = (program: Command) => [
+  command('runbook [name]', {
+    about: 'show what to do on a bad day',
+    args: { name: { about: 'default: list them', choices: runbookSchema.options } },
+    engine: 'none',
+    run({ name, ...given }) {
+      if (name === undefined) {
+        const runbooks = runbookSchema.options.map((one) => ({ name: one, title: runbookTitles[one] }));
+        const width = Math.max(...runbooks.map((one) => one.name.length)) + 2;
+        return printResult(given, { runbooks }, () => runbooks.map((one) => `${one.name.padEnd(width)}${one.title}`));
       }
-      command.outputHelp();
-    });
+      // This file is bundled into dist/cli/, where the build puts the pages.
+      const text = readFileSync(new URL(`runbooks/${name}.md`, import.meta.url), 'utf8');
+      printResult(given, { name, text }, () => linesOf(forTerminal(text)));
+    },
+  }),
+  command('completion <shell>', {
+    about: 'print a script for Tab completion; its first lines say how to install it',
+    args: { shell: { about: '', choices: Object.keys(scripts) as (keyof typeof scripts)[] } },
+    engine: 'none',
+    run(given) {
+      const script = scripts[given.shell](placesOf(program));
+      printResult(given, { script }, () => linesOf(script));
+    },
+  }),
+  command('help [words...]', {
+    about: `show help for a command, or for ${TOPICS}`,
+    engine: 'none',
+    run({ words, ...given }) {
+      const text = topics[words.join('-')];
+      if (text !== undefined) return printResult(given, { text }, () => linesOf(text));
+      const found = words.reduce<Command | undefined>((above, word) => above && subcommand(above, word), program);
+      if (!found) throw new UsageError(`no help for "${words.join(' ')}". Use a command, or one of ${TOPICS}.`);
+      found.outputHelp();
+    },
+  }),
+];
+
+/** A link to another runbook becomes its command, and any other link its text. */
+function forTerminal(markdown: string): string {
+  return markdown.replace(/\[([^\]]+)\]\(([^)#]*)[^)]*\)/g, (_, text: string, file: string) => {
+    const other = runbookSchema.safeParse(file.replace(/\.md$/, '')).data;
+    return other === undefined ? text : `${text} (\`synod runbook ${other}\`)`;
+  });
 }

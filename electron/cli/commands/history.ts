@@ -1,115 +1,93 @@
-/** `synod history`: recorded samples as CSV, JSON or OpenMetrics text. */
+/** What was recorded: the audit log, and samples as CSV, JSON or OpenMetrics text. */
 import { writeFile } from 'node:fs/promises';
-import { type Command, Option } from 'commander';
 import { formatBytes, listed } from '../../../cluster-node/contract/wording.ts';
 import type { HistoryBatch, HistoryCatalogue, HistoryStatus } from '../../contract/history.ts';
-import { type GlobalOptions, note, printResult, UsageError, withEngineAnew, withEngineToRead } from '../context.ts';
+import { auditColumns } from '../../contract/tables.ts';
+import { command, group } from '../command.ts';
+import { note, printResult, UsageError } from '../context.ts';
 import { type Lines, paragraphs } from '../lines.ts';
 import { localPath } from '../local-path.ts';
-import { keptPeriodOf, type PeriodOptions, since, upTo } from '../moment.ts';
+import { keptPeriodOf, periodOptions, wholeNumber } from '../options.ts';
 import { printData } from '../output.ts';
-import type { ReadingClient } from '../reading-client.ts';
-import { resolveStateDir } from '../state-dir.ts';
-import { table } from '../table.ts';
-import { wholeNumber } from './lab.ts';
+import { grid, table } from '../table.ts';
 
-interface QueryOptions extends PeriodOptions {
-  readonly metric?: string;
-  readonly points: number;
-  readonly mean?: boolean;
-  readonly source: 'own' | 'prometheus';
-}
-
-export function addHistoryCommands(program: Command): void {
-  const history = program.command('history').description('show recorded samples of hosts, disks, nodes and clusters');
-  const withClient = (work: (client: ReadingClient, options: GlobalOptions) => Promise<void>) => {
-    const options = program.opts<GlobalOptions>();
-    return withEngineToRead(resolveStateDir(options.state), (client) => work(client, options));
-  };
-
-  history
-    .command('list')
-    .description('list what is recorded, with all metrics')
-    .action(() =>
-      withClient(async (client, options) => {
-        const catalogue = await client.history.catalogue();
-        printResult(options, { ok: true, ...catalogue }, () => describeCatalogue(catalogue));
-      }),
-    );
-
-  history
-    .command('query')
-    .argument('<of...>', 'hosts, nodes, clusters (by name or id), disks ("db1:/srv/data")')
-    .description('print recorded values as CSV, or as JSON with --json')
-    .option('--metric <names>', 'only these metrics, separated by commas: "cpuRatio,load1" (default: all)')
-    .addOption(since('1h'))
-    .addOption(upTo())
-    .option('--points <n>', 'maximum number of rows', wholeNumber(2, 600), 600)
-    .option('--mean', 'average merged values, instead of keeping the lowest and highest')
-    .addOption(
-      new Option('--source <source>', 'where the history comes from').choices(['own', 'prometheus']).default('own'),
-    )
-    .action((of: string[], given: QueryOptions) =>
-      withClient(async (client, options) => {
-        const { keys, leftOut } = keysOf(await client.history.catalogue(), of, given.metric?.match(/[^\s,]+/g) ?? null);
-        if (leftOut !== null) note(`Left out: ${leftOut}.`);
-        const batch = await client.history.query({
-          keys,
-          ...keptPeriodOf(given),
-          maxPoints: given.points,
-          mean: given.mean === true,
-          source: given.source,
+export const historyCommands = [
+  command('audit', {
+    about: 'list who changed what, when and why; --json adds every step and command',
+    options: {
+      '--limit <n>': { about: 'number of entries, newest first', parse: wholeNumber(1, 10_000), default: 20 },
+      '--search <words>': 'only entries with all these words, also in commands',
+    },
+    engine: 'reading',
+    async run({ limit, search, ...given }, client) {
+      const entries = await client.audit.list({ limit, search });
+      printResult(given, { entries }, () => table(entries, auditColumns) ?? 'No entries found.');
+    },
+  }),
+  group('history', 'show recorded samples of hosts, disks, nodes and clusters'),
+  command('history list', {
+    about: 'list what is recorded, with all metrics',
+    engine: 'reading',
+    async run(given, client) {
+      const catalogue = await client.history.catalogue();
+      printResult(given, catalogue, () => describeCatalogue(catalogue));
+    },
+  }),
+  command('history query <of...>', {
+    about: 'print recorded values as CSV',
+    args: { of: 'hosts, nodes, clusters, or disks ("db1:/srv/data")' },
+    options: {
+      '--metric <names>': 'only these, such as "cpuRatio,load1"',
+      ...periodOptions('1h'),
+      '--points <n>': { about: 'maximum number of rows', parse: wholeNumber(2, 600), default: 600 },
+      '--mean': 'average merged values, instead of keeping the lowest and highest',
+      '--source <source>': { about: 'where to read', choices: ['own', 'prometheus'], default: 'own' },
+    },
+    engine: 'reading',
+    async run({ of, metric, points: maxPoints, mean = false, source, ...given }, client) {
+      const { keys, leftOut } = keysOf(await client.history.catalogue(), of, metric?.match(/[^\s,]+/g) ?? null);
+      if (leftOut !== null) note(`Left out: ${leftOut}.`);
+      const batch = await client.history.query({ keys, ...keptPeriodOf(given), maxPoints, mean, source });
+      if (batch.notice !== null) note(batch.notice);
+      printResult(given, batch, () => csv(batch));
+    },
+  }),
+  command('history export', {
+    about: 'export all samples of a period, for "promtool tsdb create-blocks-from openmetrics"',
+    options: { ...periodOptions('1d'), '--out <file>': 'default: stdout, also with --json' },
+    engine: 'reading',
+    async run({ out: file, ...given }, client) {
+      const pieces = await client.history.export(keptPeriodOf(given));
+      if (file !== undefined) {
+        await writeFile(localPath(file), pieces, { mode: 0o600 }).catch((error: NodeJS.ErrnoException) => {
+          throw error.path === undefined ? error : new UsageError(`cannot write ${file}: ${error.message}`);
         });
-        if (batch.notice !== null) note(batch.notice);
-        printResult(options, { ok: true, ...batch }, () => csv(batch));
-      }),
-    );
-
-  history
-    .command('export')
-    .description(
-      'export all samples of a period as OpenMetrics text, for `promtool tsdb create-blocks-from openmetrics`',
-    )
-    .addOption(since('1d'))
-    .addOption(upTo())
-    .option('--out <file>', 'write to this file (default: stdout, also with --json)')
-    .action((given: PeriodOptions & { out?: string }) =>
-      withClient(async (client, options) => {
-        const pieces = await client.history.export(keptPeriodOf(given));
-        if (given.out !== undefined) {
-          await writeFile(localPath(given.out), pieces, { mode: 0o600 }).catch((error: NodeJS.ErrnoException) => {
-            throw error.path === undefined ? error : new UsageError(`cannot write ${given.out}: ${error.message}`);
-          });
-          return printResult(options, { ok: true, file: given.out }, () => `Saved to ${given.out}.`);
-        }
-        for await (const piece of pieces) await printData(piece);
-      }),
-    );
-
-  history
-    .command('prometheus')
-    .argument('[url]', 'its address, such as http://prometheus:9090; without it, Prometheus is no longer used')
-    .description('set the Prometheus server that scrapes the nodes, for `query --source prometheus`')
-    .action(async (url: string | undefined) => {
-      const options = program.opts<GlobalOptions>();
-      await withEngineAnew(resolveStateDir(options.state), async (client) => {
-        const { version } = await client.history.setPrometheus({ url: url ?? null });
-        printResult(options, { ok: true, version }, () =>
-          version === null ? 'Prometheus is no longer used.' : `Prometheus ${version} answers.`,
-        );
-      });
-    });
-
-  history
-    .command('status')
-    .description('show the size and problems of the history file')
-    .action(() =>
-      withClient(async (client, options) => {
-        const status = await client.history.status();
-        printResult(options, { ok: true, ...status }, () => describeStatus(status));
-      }),
-    );
-}
+        return printResult(given, { file }, () => `Saved to ${file}.`);
+      }
+      for await (const piece of pieces) await printData(piece);
+    },
+  }),
+  command('history prometheus [url]', {
+    about: 'set the server for "query --source prometheus"; without a URL, forget it',
+    engine: 'anew',
+    async run(given, client) {
+      const { version } = await client.history.setPrometheus({ url: given.url ?? null });
+      printResult(
+        given,
+        { version },
+        () => `Prometheus ${version === null ? 'is no longer used' : `${version} answers`}.`,
+      );
+    },
+  }),
+  command('history status', {
+    about: 'show the size and problems of the history file',
+    engine: 'reading',
+    async run(given, client) {
+      const status = await client.history.status();
+      printResult(given, status, () => describeStatus(status));
+    },
+  }),
+];
 
 /** The series to query. Throws UsageError with the existing names. */
 export function keysOf(
@@ -157,11 +135,11 @@ function quoted(text: string): string {
 
 function describeCatalogue({ metrics, subjects }: HistoryCatalogue): Lines {
   return paragraphs([
-    table(
+    grid(
       ['name', 'id', 'kind'],
       subjects.map(({ name, subject, kind }) => [name, subject, kind]),
     ),
-    table(
+    grid(
       ['kind', 'metric', 'unit', 'description'],
       metrics.map(({ kind, metric, unit, help }) => [kind, metric, unit, help]),
     ),
@@ -171,7 +149,7 @@ function describeCatalogue({ metrics, subjects }: HistoryCatalogue): Lines {
 function describeStatus(status: HistoryStatus): Lines {
   const { file } = status;
   const oldest = file?.oldestUnixMs == null ? 'nothing yet' : new Date(file.oldestUnixMs).toISOString();
-  return table(
+  return grid(
     ['what', ''],
     [
       ['state', status.state],

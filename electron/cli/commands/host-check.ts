@@ -1,86 +1,64 @@
-/**
- * `synod host check`: checks whether hosts are suitable for nodes, tests the connections between them, and fixes
- * problems.
- */
-import type { Command } from 'commander';
+/** Checks whether hosts are suitable for nodes, tests the connections between them, and fixes problems. */
 import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { CheckItem, CheckLink } from '../../contract/checks.ts';
 import type { HostView } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
-import { type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
+import { command, type Values } from '../command.ts';
+import { agree } from '../consent.ts';
+import { note, printResult, UsageError } from '../context.ts';
 import { findHost } from '../find.ts';
 import { follow, waitingFor } from '../follow.ts';
 import { hintsFor } from '../hints.ts';
 import { type Lines, labelled, paragraphs } from '../lines.ts';
-import { resolveStateDir } from '../state-dir.ts';
-import { table } from '../table.ts';
-import { confirm } from '../terminal.ts';
-import { milliseconds } from '../values.ts';
-import { wholeNumber } from './lab.ts';
+import { milliseconds, portNumber, yesOption } from '../options.ts';
+import { grid } from '../table.ts';
 
-interface CheckOptions {
-  readonly dataDir?: string;
-  readonly peerPort?: number;
-  readonly clientPort?: number;
-  readonly heartbeat?: number;
-  readonly electionTimeout?: number;
-  readonly fix?: string;
-  readonly yes?: boolean;
-}
+const options = {
+  '--data-dir <folder>': "folder for the data (default: the login's home)",
+  '--peer-port <port>': portNumber('default: 2380'),
+  '--client-port <port>': portNumber('default: 2379'),
+  '--heartbeat <ms>': {
+    about: 'to judge round trips and disks by (default: 50)',
+    parse: milliseconds({ min: 1, max: 10_000 }),
+  },
+  '--election-timeout <ms>': {
+    about: 'to judge disks by (default: 300)',
+    parse: milliseconds({ min: 10, max: 60_000 }),
+  },
+  '--fix <check>': 'fix this problem as root; shows the commands and asks',
+  ...yesOption,
+};
+type CheckOptions = Values<typeof options>;
 
 interface CheckedHost {
   readonly host: HostView;
   readonly items: readonly CheckItem[];
 }
 
-export function addHostCheckCommand(host: Command, program: Command): void {
-  const port = wholeNumber(1, 65535);
-  host
-    .command('check')
-    .argument('<hosts...>')
-    .description('check whether hosts are suitable for nodes; with several hosts, also their connections')
-    .option('--data-dir <folder>', "folder for the data (default: the login's home)")
-    .option('--peer-port <port>', 'port between nodes (default: 2380)', port)
-    .option('--client-port <port>', 'port for clients (default: 2379)', port)
-    .option(
-      '--heartbeat <ms>',
-      "the cluster's heartbeat, to judge round trips and the disk's latency (default: 50)",
-      milliseconds({ min: 1, max: 10_000 }),
-    )
-    .option(
-      '--election-timeout <ms>',
-      "the cluster's election timeout, to judge the disk's latency (default: 300)",
-      milliseconds({ min: 10, max: 60_000 }),
-    )
-    .option('--fix <check>', 'fix this problem: shows the commands that will run as root, and asks')
-    .option('--yes', 'with --fix: do not ask')
-    .addHelpText('after', '\nExit codes: 0 nothing fails, 1 something fails, 2 wrong use.')
-    .action(async (names: string[], given: CheckOptions) => {
-      const options = program.opts<GlobalOptions>();
-      if (given.dataDir !== undefined && !given.dataDir.startsWith('/'))
-        throw new UsageError('--data-dir needs an absolute path');
-      await withEngine(resolveStateDir(options.state), async (client) => {
-        const fleet = await client.fleet.get();
-        const hostIds = names.map((name) => findHost(fleet, name).hostId);
-        const request = {
-          hostIds,
-          dataDir: given.dataDir ?? null,
-          peerPort: given.peerPort ?? null,
-          clientPort: given.clientPort ?? null,
-          heartbeatMs: given.heartbeat ?? null,
-          electionTimeoutMs: given.electionTimeout ?? null,
-        };
-        const look = () => waitingFor(`checking ${names.join(', ')}`, client.hosts.preflight(request));
-        let report = await look();
-        if (given.fix !== undefined && (await putRight(client, report.hosts, given.fix, given))) report = await look();
-        const verdicts = [...report.hosts.flatMap(({ items }) => items), ...report.links].map((one) => one.verdict);
-        const ok = !verdicts.includes('fail');
-        printResult(options, { ok, ...report }, () => describe(report, given));
-        if (!ok) process.exitCode = 1;
-      });
-    });
-}
+export const checkCommand = command('host check <hosts...>', {
+  about: 'check whether hosts and their connections suit nodes; exit code 1 if not',
+  options,
+  prepare({ dataDir = '/' }) {
+    if (!dataDir.startsWith('/')) throw new UsageError('--data-dir needs an absolute path');
+  },
+  async run(given, client) {
+    const fleet = await client.fleet.get();
+    const request = {
+      hostIds: given.hosts.map((name) => findHost(fleet, name).hostId),
+      dataDir: given.dataDir ?? null,
+      peerPort: given.peerPort ?? null,
+      clientPort: given.clientPort ?? null,
+      heartbeatMs: given.heartbeat ?? null,
+      electionTimeoutMs: given.electionTimeout ?? null,
+    };
+    const check = () => waitingFor(`checking ${given.hosts.join(', ')}`, client.hosts.preflight(request));
+    let report = await check();
+    if (given.fix !== undefined && (await putRight(client, report.hosts, given.fix, given))) report = await check();
+    const ok = [...report.hosts.flatMap(({ items }) => items), ...report.links].every((one) => one.verdict !== 'fail');
+    printResult(given, { ok, ...report }, () => describe(report, given));
+  },
+});
 
 /** Fixes a problem on all hosts that have it. Returns false if there was nothing to fix. */
 async function putRight(
@@ -105,7 +83,7 @@ async function putRight(
     note('To undo:');
     for (const command of fix.undo) note(...labelled('  ', command));
   }
-  if (!yes && !(await confirm('Run these commands?'))) throw new UsageError('nothing was run. In a script, use --yes');
+  await agree({ yes }, { what: 'Nothing was run.', question: 'Run these commands?' });
   for (const { host, fix } of fixable) {
     const { fixId, commands } = fix;
     const started = await client.hosts.fix({ hostId: host.hostId, check, fixId, commands, peerPort, clientPort });
@@ -136,7 +114,7 @@ function describeHost({ host, items }: CheckedHost, isBrief: boolean, ports: rea
     .map(({ check }) => `To fix it: ${commandLine(['host', 'check', host.name, ...ports, '--fix', check])}`);
   const passed = items.filter((item) => item.verdict === 'pass').length;
   const head = isBrief ? `${host.name}: ${passed} of ${items.length} checks passed` : [];
-  const found = rows.length === 0 ? [] : [table(['check', 'verdict', 'found', 'next step'], rows)];
+  const found = rows.length === 0 ? [] : [grid(['check', 'verdict', 'found', 'next step'], rows)];
   return [head, ...found, ...shown.flatMap((item) => hintsFor(item)), ...fixes];
 }
 
@@ -152,7 +130,7 @@ function describeLinks({ hosts, links }: { hosts: readonly CheckedHost[]; links:
       cell(links.filter((link) => link.fromHostId === from.hostId && link.toHostId === to.hostId)),
     ),
   ]);
-  const matrix = table(['from \\ to', ...called.map(({ host }) => host.name)], rows);
+  const matrix = grid(['from \\ to', ...called.map(({ host }) => host.name)], rows);
   const wrong = links
     .filter((link) => link.verdict !== 'pass')
     .map(

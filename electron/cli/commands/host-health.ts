@@ -1,41 +1,45 @@
-/** `synod host health`: the health of hosts, disks and drives, with reasons. */
+/** The health of hosts, disks and drives, with reasons. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Command } from 'commander';
 import { describeWatch, type Forecast, type HostHealth, type HostHealthSummary } from '../../contract/host-health.ts';
+import type { Columns } from '../../contract/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
+import { command } from '../command.ts';
 import { type GlobalOptions, note, printResult, UsageError, withEngine, withEngineToRead } from '../context.ts';
 import { findHost } from '../find.ts';
 import { type Lines, labelled, paragraphs } from '../lines.ts';
 import { observedFleet } from '../observed.ts';
 import type { ReadingClient } from '../reading-client.ts';
-import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
 
-export function addHostHealthCommand(host: Command, program: Command): void {
-  host
-    .command('health')
-    .argument('[hosts...]', 'hosts to show with disks and drives; default: a summary of all hosts')
-    .description('show the health of hosts: disks, memory, temperatures and drives, with reasons')
-    .option('--accept-drives', "accept the drives' current values as the baseline for changes")
-    .addHelpText('after', '\nExit codes: 0 no critical finding, 1 a critical finding, 2 wrong use.')
-    .action(async (names: string[], given: { acceptDrives?: boolean }) => {
-      const options = program.opts<GlobalOptions>();
-      if (given.acceptDrives && names.length === 0) throw new UsageError('--accept-drives needs the names of hosts');
-      const stateDir = resolveStateDir(options.state);
-      const judge = async (client: ReadingClient, before?: (hostId: string) => Promise<void>): Promise<void> => {
-        const fleet = await observedFleet(client);
-        const hosts = new Map(fleet.hosts.map(({ hostId, name }) => [hostId, name]));
-        const hostIds = names.map((name) => findHost(fleet, name).hostId);
-        for (const hostId of hostIds) await before?.(hostId);
-        const judged =
-          hostIds.length === 0
-            ? await printAll(client, options, hosts)
-            : await printEach(client, options, { hosts, hostIds });
-        if (judged.some(({ level }) => level === 'bad')) process.exitCode = 1;
-      };
-      if (!given.acceptDrives) return await withEngineToRead(stateDir, judge);
-      await withEngine(stateDir, (client) => judge(client, (hostId) => acceptDrives(client, hostId)));
-    });
+export const healthCommand = command('host health [hosts...]', {
+  about: 'show disks, memory, temperatures and drives; exit code 1 for a critical finding',
+  args: { hosts: 'default: a summary of all' },
+  options: { '--accept-drives': "take the drives' current values as the baseline" },
+  engine: 'none',
+  run(given) {
+    if (!given.acceptDrives) return withEngineToRead(given, (client) => printHealth(given, client));
+    if (given.hosts.length === 0) throw new UsageError('--accept-drives needs the names of hosts');
+    return withEngine(given, (client) => printHealth(given, client, (hostId) => acceptDrives(client, hostId)));
+  },
+});
+
+async function printHealth(
+  given: GlobalOptions & { hosts: string[] },
+  client: ReadingClient,
+  before?: (hostId: string) => Promise<void>,
+): Promise<void> {
+  const fleet = await observedFleet(client);
+  const nameOf = ({ hostId }: HostHealthSummary) => fleet.hosts.find((one) => one.hostId === hostId)?.name ?? hostId;
+  const hostIds = given.hosts.map((name) => findHost(fleet, name).hostId);
+  for (const hostId of hostIds) await before?.(hostId);
+  const named = await Promise.all(hostIds.map((hostId) => client.health.get({ hostId })));
+  const hosts = named.length > 0 ? named : await client.health.list();
+  printResult(given, { hosts }, () =>
+    named.length > 0
+      ? paragraphs(named.map((one) => describe(one, nameOf(one))))
+      : (table(hosts, { host: nameOf, ...summaryColumns }) ?? 'No hosts yet.'),
+  );
+  if (hosts.some(({ level }) => level === 'bad')) process.exitCode = 1;
 }
 
 /** An agent asks all drives within this time. */
@@ -50,40 +54,6 @@ async function acceptDrives(client: EngineClient, hostId: string): Promise<void>
   for (const warning of (await client.health.acceptDrives({ hostId })).warnings ?? []) note(warning);
 }
 
-type Names = ReadonlyMap<string, string>;
-
-async function printAll(client: ReadingClient, options: GlobalOptions, names: Names): Promise<HostHealthSummary[]> {
-  const hosts = await client.health.list();
-  printResult(options, { ok: true, hosts }, () =>
-    hosts.length === 0
-      ? 'No hosts yet.'
-      : table(
-          ['host', 'verdict', 'reasons', 'drives', '°C', 'worst'],
-          hosts.map((host) => [
-            names.get(host.hostId) ?? host.hostId,
-            host.level,
-            host.reasons.length,
-            host.driveLevel,
-            host.hottestCelsius,
-            host.headline,
-          ]),
-        ),
-  );
-  return hosts;
-}
-
-async function printEach(
-  client: ReadingClient,
-  options: GlobalOptions,
-  { hosts: names, hostIds }: { hosts: Names; hostIds: readonly string[] },
-): Promise<HostHealth[]> {
-  const hosts = await Promise.all(hostIds.map((hostId) => client.health.get({ hostId })));
-  printResult(options, { ok: true, hosts }, () =>
-    paragraphs(hosts.map((host) => describe(host, names.get(host.hostId) ?? host.hostId))),
-  );
-  return hosts;
-}
-
 function describe(host: HostHealth, name: string): Lines {
   const { disks, drives, syncs, unknowns, reasons, watches = [] } = host;
   return [
@@ -92,48 +62,44 @@ function describe(host: HostHealth, name: string): Lines {
       `  ${level}  ${subject}: ${text}`,
       labelled('        next: ', nextStep),
     ]),
-    disks.length === 0
-      ? []
-      : table(['disk', 'used', 'inodes', 'write ms', 'flush ms', 'queue', 'full'], disks.map(diskRow)),
-    drives.length === 0
-      ? []
-      : table(
-          ['drive', 'type', 'model', 'verdict', 'hours', '°C', 'changes'],
-          drives.map((drive) => [
-            drive.device,
-            drive.type,
-            drive.model,
-            drive.level,
-            drive.powerOnHours,
-            drive.celsius,
-            drive.changes.map(({ name, was, now }) => `${name} ${was} → ${now}`).join(', ') || '–',
-          ]),
-        ),
+    table(disks, diskColumns) ?? [],
+    table(drives, driveColumns) ?? [],
     syncs.map(({ node, text }) => `syncs of ${node}: ${text}`),
     watches.map((watch) => `while no console runs: ${describeWatch(watch)}`),
     unknowns.map(({ subject, why }) => `unknown: ${subject}: ${why}`),
   ];
 }
 
-function diskRow(disk: HostHealth['disks'][number]): (string | number | null)[] {
-  const { mountPoint, totalBytes, freeBytes, inodesTotal, inodesFree } = disk;
-  return [
-    mountPoint,
-    share(totalBytes, freeBytes),
-    share(inodesTotal, inodesFree),
-    rounded(disk.writeLatencyMs),
-    rounded(disk.flushLatencyMs),
-    rounded(disk.queueDepth),
-    sayForecast(disk.forecast),
-  ];
-}
+const summaryColumns: Columns<HostHealthSummary> = {
+  verdict: (one) => one.level,
+  reasons: (one) => one.reasons.length,
+  drives: (one) => one.driveLevel,
+  '°C': (one) => one.hottestCelsius,
+  worst: (one) => one.headline,
+};
+
+const diskColumns: Columns<HostHealth['disks'][number]> = {
+  disk: (one) => one.mountPoint,
+  used: (one) => share(one.totalBytes, one.freeBytes),
+  inodes: (one) => share(one.inodesTotal, one.inodesFree),
+  'write ms': (one) => one.writeLatencyMs?.toFixed(1) ?? null,
+  'flush ms': (one) => one.flushLatencyMs?.toFixed(1) ?? null,
+  queue: (one) => one.queueDepth?.toFixed(1) ?? null,
+  full: (one) => sayForecast(one.forecast),
+};
+
+const driveColumns: Columns<HostHealth['drives'][number]> = {
+  drive: (one) => one.device,
+  type: (one) => one.type,
+  model: (one) => one.model,
+  verdict: (one) => one.level,
+  hours: (one) => one.powerOnHours,
+  '°C': (one) => one.celsius,
+  changes: (one) => one.changes.map(({ name, was, now }) => `${name} ${was} → ${now}`).join(', ') || '–',
+};
 
 function share(total: number | null, free: number | null): string | null {
   return total === null || free === null || total === 0 ? null : `${Math.round(100 * (1 - free / total))} %`;
-}
-
-function rounded(figure: number | null): string | null {
-  return figure === null ? null : figure.toFixed(1);
 }
 
 function sayForecast(forecast: Forecast): string {

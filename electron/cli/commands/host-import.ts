@@ -1,5 +1,4 @@
-/** `synod host import`: hosts from the SSH configuration, or from an Ansible inventory. */
-import type { Command } from 'commander';
+/** Hosts from the SSH configuration, or from an Ansible inventory. */
 import { listed } from '../../../cluster-node/contract/wording.ts';
 import {
   hasNewLabels,
@@ -9,34 +8,36 @@ import {
   loginOf,
   type OfferedHost,
   type SkippedHost,
+  showPeerAddress,
 } from '../../contract/host-import.ts';
 import { networkFields, networkOf } from '../../contract/host-network.ts';
-import { readLabelSources } from '../../contract/inventory.ts';
+import { type InventoryHost, readLabelSources } from '../../contract/inventory.ts';
 import { showLabels } from '../../contract/labels.ts';
+import type { ConfiguredHost } from '../../contract/login.ts';
 import type { Failure, HostView } from '../../contract/model.ts';
+import type { Columns } from '../../contract/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { again, commandLine, type OtherOptions } from '../again.ts';
-import { failureIn, type GlobalOptions, note, printResult, UsageError, withEngineAnew } from '../context.ts';
+import { command, type Given } from '../command.ts';
+import { failureIn, note, printResult, UsageError } from '../context.ts';
 import { parseName } from '../find.ts';
 import { type Lines, labelled } from '../lines.ts';
 import { localPath } from '../local-path.ts';
-import { collect, joinByComma } from '../options.ts';
+import { commaList, repeated } from '../options.ts';
 import { wasInterrupted } from '../signals.ts';
-import { resolveStateDir } from '../state-dir.ts';
-import { table } from '../table.ts';
-import { addAndTrust } from './host-adding.ts';
-import { describeConfigured, describeInventory, noteWarnings } from './host-configured.ts';
-import type { LoginOptions } from './host-login.ts';
+import { grid, table } from '../table.ts';
+import { addAndTrust, type LoginOptions, noteWarnings } from './host-login.ts';
 
-interface ImportOptions extends Pick<LoginOptions, 'user' | 'key' | 'via'> {
-  readonly all?: boolean;
-  readonly inventory?: string;
-  readonly group?: string[];
-  readonly labelFrom?: string;
-}
-
-/** `names`: the hosts to add. Without names, groups and `all`, the command only lists hosts. */
-type Request = ImportOptions & GlobalOptions & { readonly names: readonly string[] };
+const options = {
+  '--all': 'add all that are not in the fleet yet',
+  '--inventory <file>': 'an Ansible inventory: INI, YAML, or a folder of them',
+  '--group <name>': repeated('add this group of the inventory'),
+  '--user <user>': "login user, instead of the inventory's",
+  '--key <file>': "private key, instead of the inventory's",
+  '--via <jumps>': 'jump hosts, instead of the inventory\'s; "none" connects directly',
+  '--label-from <label=variable>': commaList('take labels from these variables (default: site=site,rack=rack)'),
+};
+type Request = Given<typeof options> & { readonly aliases: readonly string[] };
 
 interface Imported {
   readonly alias: string;
@@ -47,60 +48,44 @@ interface Imported {
   readonly isRelabelled?: boolean;
 }
 
-export function addHostImportCommand(host: Command, program: Command): void {
-  host
-    .command('import')
-    .argument('[aliases...]', 'names in ~/.ssh/config or the inventory; without any, the command lists them')
-    .option('--all', 'add all that are not in the fleet yet')
-    .option('--inventory <file>', 'read this Ansible inventory: INI, YAML, or a folder of them')
-    .option('--group <name>', 'add the hosts of this group of the inventory; can be repeated', collect)
-    .option('--user <user>', "login user, instead of the inventory's")
-    .option('--key <file>', "private key for the login, instead of the inventory's")
-    .option('--via <jumps>', 'jump hosts, instead of the inventory\'s; "none" connects directly')
-    .option(
-      '--label-from <label=variable>',
-      'take a label from this variable; can be repeated (default: site=site, rack=rack)',
-      joinByComma,
-    )
-    .description('add hosts from ~/.ssh/config or an Ansible inventory')
-    .action(async (names: string[], given: ImportOptions) => {
-      const request = { ...program.opts<GlobalOptions>(), ...given, names };
-      refuseMixed(request);
-      await withEngineAnew(resolveStateDir(request.state), async (client) => {
-        const { inventory } = request;
-        const results = await (inventory === undefined
-          ? fromConfiguration(client, request)
-          : fromInventory(client, inventory, request));
-        if (results === null) return;
-        const ok = results.every(({ failure }) => failure === null);
-        printResult(request, { ok, results }, () => describeImport(results));
-        if (!ok) process.exitCode = 1;
-      });
-    });
-}
+export const importCommand = command('host import [aliases...]', {
+  about: 'add hosts from ~/.ssh/config or an Ansible inventory; without a selection, list them',
+  options,
+  engine: 'anew',
+  prepare({ all, aliases, group, inventory, labelFrom = '', flags }) {
+    if (all && aliases.length > 0) throw new UsageError('give either names or --all');
+    if (group && (all || aliases.length > 0)) throw new UsageError(`give either --group or ${all ? '--all' : 'names'}`);
+    const other = flags.find((flag) => flag !== '--all');
+    if (inventory === undefined && other !== undefined) throw new UsageError(`${other} needs --inventory`);
+    const sources = readLabelSources(labelFrom);
+    if (typeof sources === 'string') throw new UsageError(`--label-from: ${sources}`);
+  },
+  async run(given, client) {
+    const { inventory } = given;
+    const results = await (inventory ? fromInventory(client, inventory, given) : fromConfiguration(client, given));
+    if (results === null) return;
+    printResult(given, { ok: results.every(({ failure }) => failure === null), results }, () => [
+      table(results, { alias: (one) => one.alias, result: resultOf }) ??
+        'Nothing to add. All hosts are in the fleet already.',
+      results.map(({ alias, failure }) => (failure === null ? [] : labelled(`${alias}: `, failure.nextStep))),
+    ]);
+  },
+});
 
-function refuseMixed(request: Request): void {
-  const { all, names, group, inventory } = request;
-  if (all && names.length > 0) throw new UsageError('give either names or --all');
-  if (group && (all || names.length > 0)) throw new UsageError(`give either --group or ${all ? '--all' : 'names'}`);
-  if (inventory === '') throw new UsageError('--inventory is empty');
-  const other = (['group', 'user', 'key', 'via'] as const).find((option) => request[option] !== undefined);
-  if (inventory === undefined && other !== undefined) throw new UsageError(`--${other} needs --inventory`);
-  if (inventory === undefined && request.labelFrom !== undefined)
-    throw new UsageError('--label-from needs --inventory');
-  const sources = readLabelSources(request.labelFrom ?? '');
-  if (typeof sources === 'string') throw new UsageError(`--label-from: ${sources}`);
+function resultOf({ failure, isNew, host, isRelabelled }: Imported): string {
+  const labels = isRelabelled && host ? `, now with ${showLabels(host).join(' ')}` : '';
+  return failure?.message ?? (isNew ? 'added' : `already in the fleet as ${host?.name}${labels}`);
 }
 
 /** null: the hosts were only listed. */
 async function fromConfiguration(client: EngineClient, request: Request): Promise<Imported[] | null> {
-  const { names, all } = request;
+  const { aliases: names, all } = request;
   const configured = await client.hosts.listConfigured();
   const skipped = names.length === 0 ? await client.hosts.listUnreadable() : [];
   noteSkipped(skipped);
   if (names.length === 0 && !all) {
     noteWarnings(configured);
-    printResult(request, { ok: true, configured, skipped }, () => describeConfigured(configured));
+    printResult(request, { configured, skipped }, () => describeConfigured(configured));
     return null;
   }
   const missing = namesNotIn(configured, names);
@@ -114,7 +99,7 @@ async function fromConfiguration(client: EngineClient, request: Request): Promis
 
 /** null: the hosts were only listed. */
 async function fromInventory(client: EngineClient, path: string, request: Request): Promise<Imported[] | null> {
-  const { names, all, group: wantedGroups = all ? ['all'] : [], user, key, via } = request;
+  const { aliases: names, all, group: wantedGroups = all ? ['all'] : [], user, key, via } = request;
   const keyFile = key === undefined ? undefined : localPath(key);
   const inventory = await client.hosts.readInventory({
     path: localPath(path),
@@ -129,7 +114,7 @@ async function fromInventory(client: EngineClient, path: string, request: Reques
   if (names.length === 0 && wantedGroups.length === 0) {
     noteSkipped(skipped);
     noteWarnings(hosts);
-    printResult(request, { ok: true, configured: hosts, skipped, groups, warnings }, () => describeInventory(hosts));
+    printResult(request, { configured: hosts, skipped, groups, warnings }, () => describeInventory(hosts));
     if (!request.json && hosts.some(({ inFleetAs }) => inFleetAs === null))
       note(`Nothing was added. To add all, or with --group NAME some: ${again({ '--all': true })}`);
     return null;
@@ -161,23 +146,27 @@ function noteSkipped(skipped: readonly SkippedHost[]): void {
   for (const { sentence } of leftOut(skipped)) note(`warning: ${sentence}`);
 }
 
-function describeImport(results: readonly Imported[]): Lines {
-  if (results.length === 0) return 'Nothing to add. All hosts are in the fleet already.';
-  const said = ({ failure, isNew, host, isRelabelled }: Imported) =>
-    failure?.message ??
-    (isNew
-      ? 'added'
-      : `already in the fleet as ${host?.name}${isRelabelled && host ? `, now with ${showLabels(host).join(' ')}` : ''}`);
-  const next = results.flatMap(({ alias, failure }) =>
-    failure === null ? [] : labelled(`${alias}: `, failure.nextStep),
+function describeConfigured(hosts: readonly ConfiguredHost[]): Lines {
+  if (hosts.length === 0) return '~/.ssh/config has no hosts.';
+  return grid(
+    ['alias', 'address', 'user', 'via', 'in the fleet as'],
+    hosts.map((one) => [one.alias, `${one.address}:${one.port}`, one.user, one.via ?? 'directly', one.inFleetAs ?? '']),
   );
-  return [
-    table(
-      ['alias', 'result'],
-      results.map((one) => [one.alias, said(one)]),
-    ),
-    ...next,
-  ];
+}
+
+function describeInventory(hosts: readonly InventoryHost[]): Lines {
+  const columns: Columns<InventoryHost> = {
+    host: (one) => one.alias,
+    address: (one) => `${one.address}:${one.port}`,
+    ...(hosts.some(({ login }) => showPeerAddress(login)) && { 'peer address': (one) => showPeerAddress(one.login) }),
+    user: (one) => one.user,
+    key: ({ login }) => (login.auth.kind === 'key' ? login.auth.path : 'default'),
+    via: (one) => one.via ?? 'directly',
+    groups: (one) => one.groups.join(', '),
+    ...(hosts.some(({ login }) => login.labels) && { labels: (one) => showLabels(one.login).join(' ') }),
+    'in the fleet as': (one) => one.inFleetAs ?? '',
+  };
+  return table(hosts, columns) ?? 'The inventory has no hosts to add.';
 }
 
 /** Adds hosts one by one, because each may ask about its key. */
@@ -254,14 +243,8 @@ function noteUnusedAddresses(offered: OfferedHost, known: HostView | undefined):
 }
 
 function addCommand(name: string, given: LoginOptions, others: OtherOptions = {}): string {
-  return commandLine([
-    'host',
-    'add',
-    name,
-    ...Object.entries({ ...asOptions(given), ...others })
-      .flat()
-      .map(String),
-  ]);
+  const words = Object.entries({ ...asOptions(given), ...others }).flat();
+  return commandLine(['host', 'add', name, ...words.map(String)]);
 }
 
 /** The options of `host add` for this host. */

@@ -1,36 +1,179 @@
-/** The login options of `synod host add` and `synod host change`. */
-import { type Command, Option } from 'commander';
-import type { HostNetwork } from '../../contract/host-network.ts';
-import type { HostAuth } from '../../contract/login.ts';
-import type { HostView } from '../../contract/model.ts';
-import { parseFingerprint } from '../fingerprint.ts';
+/** How hosts are reached: adds one, settles its host key, and changes its login and addresses. */
+import { InvalidArgumentError } from 'commander';
+import type { HostChange } from '../../contract/host-change.ts';
+import {
+  givenNetworkSchema,
+  type HostNetwork,
+  hasOwnNetwork,
+  type NetworkChange,
+  networkFields,
+  networkOf,
+  networkTexts,
+} from '../../contract/host-network.ts';
+import { changedLabels } from '../../contract/labels.ts';
+import type { ConfiguredHost, HostAuth } from '../../contract/login.ts';
+import type { HostView, NewHost, Operation } from '../../contract/model.ts';
+import type { Remedy } from '../../contract/remedies.ts';
+import type { EngineClient } from '../../serve/engine-socket.ts';
+import { again, commandLine, type OtherOptions } from '../again.ts';
+import { command, type Values } from '../command.ts';
+import { agreeToPreview } from '../consent.ts';
+import {
+  CommandFailure,
+  failureIn,
+  type GlobalOptions,
+  note,
+  planExitCodes,
+  printResult,
+  refuseEarlierEngine,
+  UsageError,
+} from '../context.ts';
+import { findHost, parseName } from '../find.ts';
+import { follow } from '../follow.ts';
+import { hintsFor } from '../hints.ts';
 import { localPath } from '../local-path.ts';
-import { wholeNumber } from './lab.ts';
+import { commaList, parseFingerprint, portNumber, yesOption } from '../options.ts';
+import { endAsInterrupted, onFirstInterrupt } from '../signals.ts';
+import { confirm } from '../terminal.ts';
+import { secretFromStdin } from '../text-input.ts';
+import { parseLabels } from './host.ts';
 
-export interface LoginOptions extends HostNetwork {
-  readonly address?: string;
-  readonly port?: number;
-  readonly user?: string;
-  readonly alias?: string;
-  readonly via?: string;
-  readonly transport?: HostView['transport'];
-  readonly key?: string;
-  readonly agent?: boolean;
-  readonly passwordStdin?: boolean;
-  readonly fingerprint?: string;
-  /** Only `host add` has it. Several are separated by commas. */
-  readonly label?: string;
+function addressOption(field: (typeof networkFields)[number]) {
+  const parse = (text: string) => {
+    const { data, error } = givenNetworkSchema.shape[field].safeParse(text);
+    if (data === undefined) throw new InvalidArgumentError(`${error?.issues[0]?.message}.`);
+    return data;
+  };
+  return { about: `${networkTexts[field].meaning} (default: ${networkTexts[field].standard})`, parse };
 }
 
-/** Adds the options with the same meaning in both commands. */
-export function addLoginOptions(command: Command, fingerprint: string): Command {
-  return command
-    .option('--port <port>', 'SSH port', wholeNumber(1, 65535))
-    .option('--user <user>', 'login user')
-    .option('--key <file>', 'private key for the login')
-    .addOption(new Option('--agent', 'use only the SSH agent').conflicts(['key', 'passwordStdin']))
-    .option('--password-stdin', "read the login's password, or the key's passphrase, from stdin")
-    .option('--fingerprint <SHA256:…>', fingerprint, parseFingerprint);
+const fingerprintOption = {
+  '--fingerprint <SHA256:…>': { about: 'trust only the host key with this fingerprint', parse: parseFingerprint },
+};
+const wayOptions = {
+  '--transport <transport>': {
+    about: "Synod's own SSH, as for new hosts, or the system's, for certificates and hardware keys",
+    choices: ['builtin', 'openssh'] as const,
+  },
+  '--via <jumps>': 'jump hosts: [user@]host[:port],…; "none" connects directly, "configured" follows ~/.ssh/config',
+};
+const loginOptions = {
+  '--address <address>': 'host name or IP address',
+  '--port <port>': portNumber('SSH port'),
+  '--user <user>': 'login user',
+  '--key <file>': 'private key for the login',
+  '--agent': { about: 'use only the SSH agent', conflicts: ['key', 'passwordStdin'] },
+  '--password-stdin': "read the login's password, or the key's passphrase, from stdin",
+  '--alias <name>': 'name in ~/.ssh/config',
+  ...fingerprintOption,
+  ...wayOptions,
+  '--peer-address <address>': addressOption('peerAddress'),
+  '--client-address <address>': addressOption('clientAddress'),
+  '--listen-peer <address>': addressOption('listenPeer'),
+  '--listen-client <address>': addressOption('listenClient'),
+};
+const addOptions = {
+  ...loginOptions,
+  '--via <jumps>': 'jump hosts: [user@]host[:port],…; "none" connects directly',
+  '--label <key=value>': commaList('where the host is, such as rack=r1'),
+};
+export type LoginOptions = Omit<Values<typeof addOptions>, keyof HostNetwork> & HostNetwork;
+
+export const loginCommands = [
+  command('host add <name>', {
+    about: 'add a host and connect to it; defaults come from ~/.ssh/config',
+    args: { name: 'lower-case letters, digits and hyphens; without --address, also the default alias' },
+    options: addOptions,
+    engine: 'anew',
+    run: async (given, client) => printReach(given, await addAndTrust(client, { name: parseName(given.name), given })),
+  }),
+  command('host trust <host>', {
+    about: 'trust a host key; asks without --fingerprint',
+    options: fingerprintOption,
+    async run(given, client) {
+      const { hostId } = findHost(await client.fleet.get(), given.host);
+      const { host } = await client.hosts.check({ hostId });
+      printReach(given, await settleHostKey(client, host, { expected: given.fingerprint, withKey: again }));
+    },
+  }),
+  command('host way <host>', {
+    about: 'change how a host is reached, and connect to it',
+    options: wayOptions,
+    prepare({ flags }) {
+      if (flags.length === 0) throw new UsageError('use --transport or --via');
+    },
+    async run({ transport, via, ...given }, client) {
+      const { hostId } = findHost(await client.fleet.get(), given.host);
+      const host = await client.hosts.setWay({ hostId, transport, via: via === 'configured' ? null : via });
+      const { failure, state } = host.reachability;
+      if (failure !== null) throw new CommandFailure(failure);
+      const jumps = host.via === null ? '' : host.via === 'none' ? ', directly' : ` via ${host.via}`;
+      printResult(given, { host }, () => `${given.host}: ${state} with ${host.transport}${jumps}.`);
+    },
+  }),
+  command('host change <host>', {
+    about: "change a host's name, address or login, and update its clusters",
+    options: { '--name <name>': 'new name', ...loginOptions, ...yesOption },
+    notes: `
+The new login must lead to the same host key. A new address of a node restarts nodes,
+so the command asks first. "default" removes a peer, client or listen address.
+After an interruption, "synod cluster apply CLUSTER" completes the change.
+Exit codes: 1 refused, failed or partly done; 2 only shown, or some nodes are not updated yet.`,
+    prepare({ flags }) {
+      if (flags.every((flag) => flag === '--yes' || flag === '--fingerprint'))
+        throw new UsageError('select what to change, for example with --address');
+    },
+    async run(given, client) {
+      const change = await changeOf(findHost(await client.fleet.get(), given.host).hostId, given.host, given);
+      const preview = await client.hosts.previewChange(change);
+      if (preview.restartsNodes === undefined && hasOwnNetwork(given)) throw engineTooOld();
+      // For an engine of an earlier release, which does not say it: the first step is the login.
+      const { consents, restartsNodes = given.address !== undefined && preview.runs.length > 1 } = preview;
+      await agreeToPreview({ ...given, yes: given.yes || !restartsNodes }, preview);
+      const { host, operationIds, waiting, remedies } = await client.hosts.change({ ...change, consents });
+      const operations: Operation[] = [];
+      const { clusters } = await client.fleet.get();
+      for (const operationId of operationIds) {
+        const { clusterId } = await client.operations.get({ operationId });
+        const name = clusters.find((cluster) => cluster.clusterId === clusterId)?.name;
+        operations.push(await follow(client, operationId, name && commandLine(['cluster', 'apply', name, '--yes'])));
+      }
+      if (waiting.length > 0) process.exitCode = planExitCodes.pending;
+      printResult(given, { host, operations, waiting, remedies }, () => [
+        `${host.name}: ${host.user}@${host.address}, port ${host.port}, is ${host.reachability.state}.`,
+        networkFields
+          .filter((field) => change[field] !== undefined)
+          .map((field) => `${networkTexts[field].label}: ${host[field] ?? networkTexts[field].standard}.`),
+        operations.map(({ title, outcome }) => outcome ?? title),
+        waiting,
+        hintsFor({ remedies }),
+      ]);
+    },
+  }),
+];
+
+function printReach(given: GlobalOptions, host: HostView): void {
+  const { state, failure } = host.reachability;
+  printResult(given, { host }, () => `${host.name}: ${state}${failure === null ? '' : `: ${failure.message}`}`);
+}
+
+async function changeOf(hostId: string, host: string, given: LoginOptions & { name?: string }): Promise<HostChange> {
+  const { name, address, port, user, alias, via, transport, fingerprint } = given;
+  const auth = authOf(given);
+  return {
+    hostId,
+    ...(name !== undefined && { name: parseName(name) }),
+    ...(auth.kind !== 'default' && { auth }),
+    ...(via !== undefined && { via: via === 'configured' ? null : via }),
+    ...(given.passwordStdin && { secret: await secretFromStdin('--password-stdin', `Password for ${host}: `) }),
+    ...networkChangeOf(given),
+    address,
+    port,
+    user,
+    alias,
+    transport,
+    fingerprint,
+  };
 }
 
 /** `default` if no option was given. */
@@ -39,4 +182,182 @@ export function authOf(given: LoginOptions): HostAuth {
   if (given.agent) return { kind: 'agent' };
   if (given.passwordStdin) return { kind: 'password' };
   return { kind: 'default' };
+}
+
+/** Such an engine would ignore the options. */
+function engineTooOld(): UsageError {
+  return new UsageError('the running console is of an earlier release, without addresses for nodes; close it first');
+}
+
+/** The word "default" removes an address. */
+function networkChangeOf(given: HostNetwork): NetworkChange {
+  return Object.fromEntries(
+    Object.entries(networkOf(given)).map(([field, text]) => [field, text === 'default' ? null : text]),
+  );
+}
+
+/** A line that concerns several hosts is reported once. */
+const noted = new Set<string>();
+
+export function noteWarnings(hosts: readonly ConfiguredHost[]): void {
+  for (const warning of hosts.flatMap(({ warnings = [] }) => warnings)) {
+    if (!noted.has(warning)) note(`warning: ${warning}`);
+    noted.add(warning);
+  }
+}
+
+interface Addition {
+  readonly name: string;
+  readonly given: LoginOptions;
+  readonly withKey?: HostKeyChoice['withKey'];
+  /** The caller has seen that no host has this name, so the fleet need not be fetched. */
+  readonly isNameFree?: boolean;
+}
+
+/**
+ * Adds a host and settles its key. If that fails, removes the host again, because an unreachable new host is usually a
+ * typing error.
+ */
+export async function addAndTrust(client: EngineClient, addition: Addition): Promise<HostView> {
+  const { name, given, withKey = again } = addition;
+  const added = await withoutTrace(client, addition, () => addHost(client, name, given));
+  return await settleHostKey(client, added, { expected: given.fingerprint, withKey }).catch(async (error: unknown) => {
+    await client.hosts.remove({ hostId: added.hostId });
+    const failed = withHintsToAddAgain(error, withKey);
+    throw isNameOnly(given) && added.address === name ? withoutAddress(failed, name) : failed;
+  });
+}
+
+/** The options of `host add` that do the same as a remedy for a host of the fleet. */
+const WHEN_ADDING: Partial<Record<Remedy['kind'], readonly [lead: string, options: OtherOptions]>> = {
+  changeKeyFile: ['To use another key file', { '--key': 'FILE' }],
+  useOpenSsh: ["To use the system's ssh", { '--transport': 'openssh' }],
+};
+
+/** The host was removed again, so commands that change it would fail. Replaces them with commands that add it. */
+function withHintsToAddAgain(error: unknown, addWith: (options: OtherOptions) => string): unknown {
+  if (!(error instanceof CommandFailure) || error.failure.remedies === undefined) return error;
+  const { nextStep, remedies } = error.failure;
+  const hints = remedies.flatMap(({ kind }) => {
+    const hint = WHEN_ADDING[kind];
+    return hint === undefined ? [] : [`${hint[0]}: ${addWith(hint[1])}`];
+  });
+  return new CommandFailure({
+    ...error.failure,
+    nextStep: [nextStep, ...hints].join('\n'),
+    remedies: remedies.filter(({ kind }) => WHEN_ADDING[kind] === undefined),
+  });
+}
+
+const isNameOnly = ({ address, alias }: LoginOptions): boolean => address === undefined && alias === undefined;
+
+/** The failure for a name that is neither in ~/.ssh/config nor a reachable address. */
+function withoutAddress(error: unknown, name: string): unknown {
+  const failure = failureIn(error);
+  if (failure.kind !== 'unreachable') return error;
+  const nextStep = `~/.ssh/config has no address for ${name}. To set it: ${again({ '--address': 'ADDRESS' })}`;
+  return new CommandFailure({ ...failure, nextStep });
+}
+
+/** Removes the host again if Ctrl-C is pressed while `add` is connecting. */
+async function withoutTrace(
+  client: EngineClient,
+  { name, isNameFree }: Addition,
+  add: () => Promise<HostView>,
+): Promise<HostView> {
+  const named = async () => (await client.fleet.get()).hosts.find((host) => host.name === name);
+  // A host with this name exists already, so `add` will be refused, and the host must not be removed.
+  if (!isNameFree && (await named()) !== undefined) return await add();
+  const forget = async (): Promise<void> => {
+    const added = await named();
+    // Since the caller looked, another command may have added a host of that name and reached it.
+    if (isNameFree && added?.facts) return;
+    if (added !== undefined) await client.hosts.remove({ hostId: added.hostId });
+  };
+  const stopListening = onFirstInterrupt(() => void forget().finally(stopListening).finally(endAsInterrupted));
+  try {
+    return await add();
+  } finally {
+    stopListening();
+  }
+}
+
+async function addHost(client: EngineClient, name: string, given: LoginOptions): Promise<HostView> {
+  refuseEarlierEngine(client, { '--label': given.label });
+  const secret = given.passwordStdin ? await secretFromStdin('--password-stdin', `Password for ${name}: `) : null;
+  const wanted = await newHost(client, name, given);
+  const view = await client.hosts.add(wanted);
+  if (hasOwnNetwork(wanted) && !hasOwnNetwork(view)) {
+    await client.hosts.remove({ hostId: view.hostId });
+    throw engineTooOld();
+  }
+  return secret === null ? view : await client.hosts.provideSecret({ hostId: view.hostId, secret });
+}
+
+/** Options override the values from ~/.ssh/config for the alias or address. */
+async function newHost(client: EngineClient, name: string, given: LoginOptions): Promise<NewHost> {
+  if (given.address === '') throw new UsageError('--address is empty');
+  const alias = given.alias ?? (given.address === undefined ? name : null);
+  const configured = await client.hosts.resolve({ alias: alias ?? given.address ?? name });
+  noteWarnings([configured]);
+  return {
+    name,
+    address: given.address ?? configured.address,
+    port: given.port ?? configured.port,
+    user: given.user ?? configured.user,
+    auth: authOf(given),
+    alias,
+    via: given.via ?? null,
+    transport: given.transport ?? 'builtin',
+    ...networkOf(networkChangeOf(given)),
+    labels: changedLabels(undefined, parseLabels(given.label ?? '')),
+  };
+}
+
+interface HostKeyChoice {
+  /** The expected fingerprint. undefined: asks the person at the terminal. */
+  readonly expected: string | undefined;
+  /** Returns the same command with other options, such as a fingerprint. */
+  readonly withKey: (option: OtherOptions) => string;
+}
+
+/**
+ * Settles an unknown host key: asks the person at the terminal, or compares it with the expected fingerprint. Never
+ * trusts a key by itself.
+ */
+async function settleHostKey(client: EngineClient, host: HostView, choice: HostKeyChoice): Promise<HostView> {
+  const { expected, withKey } = choice;
+  const { state, offeredKey, failure } = host.reachability;
+  if (state === 'reachable')
+    return expected === undefined ? host : client.hosts.trustKey({ hostId: host.hostId, fingerprint: expected });
+  if (state !== 'hostKeyUnknown' || offeredKey === null) throw new CommandFailure(failure ?? notReached(host));
+  const { fingerprint, keyType, jumpHost } = offeredKey;
+  const whose = jumpHost === undefined ? host.name : `the jump host ${jumpHost}`;
+  const agreed =
+    expected === undefined
+      ? await confirm('Is this the right key?', [
+          `The ${keyType} key of ${whose} is not known yet:`,
+          `  ${fingerprint}`,
+        ])
+      : expected === fingerprint;
+  if (!agreed)
+    throw new CommandFailure({
+      ...notReached(host),
+      kind: expected === undefined ? 'hostKeyUnknown' : 'hostKeyMismatch',
+      message: `The ${keyType} key of ${whose} is ${fingerprint}${expected === undefined ? ', which is not trusted yet' : `, not ${expected}`}.`,
+      nextStep: `Compare it on ${jumpHost === undefined ? 'the host' : 'the jump host'} (ssh-keygen -lf /etc/ssh/ssh_host_${/ed25519|ecdsa|rsa/.exec(keyType)?.[0] ?? '*'}_key.pub). If it matches: ${withKey({ '--fingerprint': fingerprint })}${jumpHost === undefined ? '' : ` (the next question is about the key of ${host.name})`}`,
+    });
+  const trusted = await client.hosts.trustKey({ hostId: host.hostId, fingerprint });
+  // After the jump host's key, the key of the host itself must be settled.
+  return await settleHostKey(client, trusted, { withKey, expected: undefined });
+}
+
+function notReached(host: HostView) {
+  return {
+    kind: 'unreachable',
+    message: `${host.name} cannot be used: it is ${host.reachability.state}.`,
+    host: host.name,
+    step: 'connect',
+    nextStep: 'Correct the address, port or login.',
+  } as const;
 }

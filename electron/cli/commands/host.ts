@@ -1,157 +1,159 @@
-import type { Command } from 'commander';
-import { formatPercent } from '../../../cluster-node/contract/wording.ts';
+/** The hosts of the fleet: list, labels, maintenance, reboots and removal. */
+import { turnBounds, turnWaitBounds } from '../../../cluster-node/contract/maintenance.ts';
+import { formatPercent, listed } from '../../../cluster-node/contract/wording.ts';
 import { networkFields, networkTexts } from '../../contract/host-network.ts';
-import { showLabels } from '../../contract/labels.ts';
+import { type Labels, labelKeySchema, labelOf, readLabels, showLabels } from '../../contract/labels.ts';
+import { rebootWaitBounds } from '../../contract/maintenance.ts';
 import type { HostView } from '../../contract/model.ts';
-import { again } from '../again.ts';
-import { addConsentOption, agree, type Consent, refuseOtherName } from '../consent.ts';
-import { type GlobalOptions, note, printResult, withEngine, withEngineAnew, withEngineToRead } from '../context.ts';
-import { findHost, parseName } from '../find.ts';
-import { parseFingerprint } from '../fingerprint.ts';
+import type { Columns } from '../../contract/tables.ts';
+import { command, group } from '../command.ts';
+import { agree, refuseOtherName } from '../consent.ts';
+import { note, printResult, UsageError } from '../context.ts';
+import { findHost } from '../find.ts';
+import { finish } from '../follow.ts';
 import type { Lines } from '../lines.ts';
 import { observedFleet } from '../observed.ts';
-import { joinByComma } from '../options.ts';
-import { resolveStateDir } from '../state-dir.ts';
+import { commaList, consentOptions, duration, whyOption, yesOption } from '../options.ts';
 import { table } from '../table.ts';
-import { addAndTrust, settleHostKey } from './host-adding.ts';
-import { addHostChangeCommand } from './host-change.ts';
-import { addHostCheckCommand } from './host-check.ts';
-import { addHostHealthCommand } from './host-health.ts';
-import { addHostImportCommand } from './host-import.ts';
-import { addHostLabelCommand } from './host-label.ts';
-import { addLoginOptions, type LoginOptions } from './host-login.ts';
-import { addHostMaintenanceCommands } from './host-maintenance.ts';
-import { addNetworkOptions } from './host-network.ts';
-import { addHostWayCommand, transportOption } from './host-way.ts';
 
-/** `synod host add|import|list|trust|check|health|label|way|change|remove|maintenance|reboot`. */
-export function addHostCommands(program: Command): void {
-  const host = program.command('host').description('manage the hosts of the fleet');
+export const hostCommands = [
+  command('host list', {
+    about: 'list hosts with state and load',
+    engine: 'reading',
+    async run(given, client) {
+      const { hosts } = await observedFleet(client);
+      printResult(given, { hosts }, () => describeHosts(hosts));
+    },
+  }),
+  command('host label <hosts> [labels...]', {
+    about: 'say in which rack or site hosts are; without labels, show them',
+    args: { hosts: 'comma-separated', labels: 'such as rack=r1 site=a; other labels stay' },
+    options: { '--remove <key>': commaList('labels to remove') },
+    prepare(given) {
+      const added = parseLabels(given.labels.join(' '));
+      return { ...added, ...removed(given.remove, added) };
+    },
+    async run(given, client, labels) {
+      const fleet = await client.fleet.get();
+      const before = given.hosts.split(',').map((name) => findHost(fleet, name.trim()));
+      const hosts: HostView[] = [];
+      for (const { hostId } of before) hosts.push(await client.hosts.label({ hostId, labels }));
+      printResult(given, { hosts }, () =>
+        hosts.map((one) => `${one.name}: ${showLabels(one).join(' ') || 'no labels'}`),
+      );
+      for (const { name, nodes, settings: { leaderSite } = {} } of fleet.clusters) {
+        const isInSite = (one: { labels?: Labels | undefined }) => labelOf(one, 'site') === leaderSite;
+        const hasMoved = (one: HostView) =>
+          nodes.some((node) => node.hostId === one.hostId && isInSite(node) !== isInSite(one));
+        if (leaderSite !== undefined && hosts.some(hasMoved))
+          note(
+            `${name} prefers site ${leaderSite} for its leader. To tell its nodes: synod cluster apply ${name} --yes`,
+          );
+      }
+    },
+  }),
+  group('host maintenance', 'let one host of a cluster go down, without incidents and alerts'),
+  command('host maintenance enter <host>', {
+    about: 'take the maintenance lock, move leaders away and silence the host, if all quorums remain',
+    options: {
+      '--for <duration>': { about: 'when it ends by itself (default: 1h)', parse: duration(turnBounds) },
+      '--wait <duration>': {
+        about: 'how long to wait until it is safe (default: 0s)',
+        parse: duration(turnWaitBounds),
+      },
+      ...whyOption,
+    },
+    async run({ for: forMs, wait: waitMs, why, ...given }, client) {
+      const { hostId } = findHost(await observedFleet(client), given.host);
+      await finish(given, client, client.maintenance.enter({ hostId, forMs, waitMs, why }));
+    },
+  }),
+  command('host maintenance exit <host>', {
+    about: "end the maintenance once the host's nodes have caught up",
+    options: {
+      '--wait <duration>': { about: 'how long to wait for them (default: 1m)', parse: duration(turnWaitBounds) },
+      '--force': 'end it although they are not back',
+      ...whyOption,
+    },
+    async run({ force: isForced, wait: waitMs, why, ...given }, client) {
+      const { hostId } = findHost(await observedFleet(client), given.host);
+      await finish(given, client, client.maintenance.exit({ hostId, isForced, waitMs, why }));
+    },
+  }),
+  command('host reboot <hosts...>', {
+    about: 'reboot hosts one by one while their clusters keep serving',
+    options: {
+      '--run <command>': 'run this as root on each host before its reboot',
+      '--for <duration>': { about: 'limit of each maintenance and --run (default: 1h)', parse: duration(turnBounds) },
+      '--wait <duration>': { about: 'limit of each wait (default: 15m)', parse: duration(rebootWaitBounds) },
+      '--allow-degraded': 'go on while another node is down, if a quorum remains',
+      ...yesOption,
+      ...whyOption,
+    },
+    notes: `
+Waits for each host's nodes to catch up, and stops at the first failure. Repeated within
+a day, it continues there. This computer is never rebooted.`,
+    async run({ for: forMs, wait: waitMs, why, ...given }, client) {
+      const fleet = await observedFleet(client);
+      const hostIds = given.hosts.map((name) => findHost(fleet, name).hostId);
+      await agree(given, { what: `This reboots ${listed(given.hosts)}, with everything that runs there.` });
+      const order = { hostIds, command: given.run, forMs, waitMs, allowsDegraded: given.allowDegraded, why };
+      await finish(given, client, client.maintenance.reboot(order));
+    },
+  }),
+  command('host remove <host>', {
+    about: 'remove a host without nodes from the fleet',
+    options: { '--gone': 'the host is lost: ignore files that removed nodes left on it', ...consentOptions('host') },
+    async run(given, client) {
+      const fleet = await client.fleet.get();
+      const { hostId, name } = findHost(fleet, given.host);
+      refuseOtherName(given, name);
+      // The engine refuses a host that a cluster still uses, and says what to do. There is nothing to confirm then.
+      const isUsed = fleet.clusters.some(
+        ({ lifecycle, nodes }) => lifecycle !== 'destroying' && nodes.some((node) => node.hostId === hostId),
+      );
+      if (given.gone && !isUsed)
+        await agree(given, { what: `Files that are still on ${name} will never be cleaned up.`, names: [name] });
+      await client.hosts.remove({ hostId, isGone: given.gone ?? false, confirmName: isUsed ? null : name });
+      printResult(given, {}, () => `${given.host} was removed from the fleet. Nothing was changed on the host.`);
+    },
+  }),
+];
 
-  const add = host
-    .command('add')
-    .argument('<name>', 'name in the fleet: lower-case letters, digits and hyphens')
-    .description('add a host and connect to it; defaults come from ~/.ssh/config')
-    .option('--address <address>', 'host name or IP address (default: from ~/.ssh/config)');
-  addLoginOptions(add, 'expected host key fingerprint; only this key is trusted')
-    .option('--alias <name>', 'name in ~/.ssh/config (default: the name, without --address)')
-    .option('--via <jumps>', 'jump hosts: [user@]host[:port],…; "none" connects directly')
-    .addOption(transportOption('builtin'))
-    .option('--label <key=value>', 'where the host is, such as rack=r1 or site=a; can be repeated', joinByComma);
-  addNetworkOptions(add).action(async (name: string, given: LoginOptions) => {
-    const options = program.opts<GlobalOptions>();
-    await withEngineAnew(resolveStateDir(options.state), async (client) => {
-      const trusted = await addAndTrust(client, { name: parseName(name), given });
-      printResult(options, { ok: true, host: trusted }, () => `${trusted.name}: ${describeReach(trusted)}`);
-    });
-  });
-
-  addHostImportCommand(host, program);
-
-  host
-    .command('list')
-    .description('list hosts with state and load')
-    .action(async () => {
-      const options = program.opts<GlobalOptions>();
-      await withEngineToRead(resolveStateDir(options.state), async (client) => {
-        const { hosts } = await observedFleet(client);
-        printResult(options, { ok: true, hosts }, () => describeHosts(hosts));
-      });
-    });
-
-  host
-    .command('trust')
-    .argument('<host>')
-    .description('trust the host key of a host')
-    .option('--fingerprint <SHA256:…>', 'expected fingerprint; without it, the command asks', parseFingerprint)
-    .action(async (name: string, given: { fingerprint?: string }) => {
-      const options = program.opts<GlobalOptions>();
-      await withEngine(resolveStateDir(options.state), async (client) => {
-        const { hostId } = findHost(await client.fleet.get(), name);
-        const { host: seen } = await client.hosts.check({ hostId });
-        const trusted = await settleHostKey(client, seen, { expected: given.fingerprint, withKey: again });
-        printResult(options, { ok: true, host: trusted }, () => `${trusted.name}: ${describeReach(trusted)}`);
-      });
-    });
-
-  addConsentOption(host.command('remove'))
-    .argument('<host>')
-    .description('remove a host from the fleet; refused while a cluster has a node there')
-    .option('--gone', 'the host is lost: remove it even if files of removed nodes are still on it')
-    .option('--confirm <host>', "like --yes, but only if this is the host's name")
-    .action(async (name: string, given: Consent & { gone?: boolean }) => {
-      const options = program.opts<GlobalOptions>();
-      await withEngine(resolveStateDir(options.state), async (client) => {
-        const fleet = await client.fleet.get();
-        const found = findHost(fleet, name);
-        const { hostId } = found;
-        refuseOtherName(given, found.name);
-        // The engine refuses a host that a cluster still uses, and says what to do. There is nothing to confirm then.
-        const isUsed = fleet.clusters.some(
-          ({ lifecycle, nodes }) => lifecycle !== 'destroying' && nodes.some((node) => node.hostId === hostId),
-        );
-        if (given.gone && !isUsed) {
-          const what = `Files that are still on ${found.name} will never be cleaned up.`;
-          await agree(given, { what, name: found.name, isTyped: true });
-        }
-        await client.hosts.remove({ hostId, isGone: given.gone ?? false, confirmName: isUsed ? null : found.name });
-        printResult(
-          options,
-          { ok: true },
-          () => `${name} was removed from the fleet. Nothing was changed on the host.`,
-        );
-      });
-    });
-
-  addHostCheckCommand(host, program);
-  addHostHealthCommand(host, program);
-  addHostLabelCommand(host, program);
-  addHostWayCommand(host, program);
-  addHostChangeCommand(host, program);
-  addHostMaintenanceCommands(host, program);
+/** Throws UsageError. */
+export function parseLabels(text: string): Labels {
+  const labels = readLabels(text);
+  if (typeof labels === 'string') throw new UsageError(labels);
+  return labels;
 }
 
-function describeReach(host: HostView): string {
-  const { state, failure } = host.reachability;
-  return failure === null ? state : `${state}: ${failure.message}`;
+function removed(text: string | undefined, added: Labels): Record<string, null> {
+  const keys = text?.toLowerCase().split(',') ?? [];
+  for (const key of keys) {
+    if (!labelKeySchema.safeParse(key).success)
+      throw new UsageError(`--remove takes a key, such as rack, not "${key}"`);
+    if (Object.hasOwn(added, key)) throw new UsageError(`${key} is both set and removed`);
+  }
+  return Object.fromEntries(keys.map((key) => [key, null]));
 }
 
 function describeHosts(hosts: readonly HostView[]): Lines {
-  if (hosts.length === 0) {
+  if (hosts.length === 0)
     note('No hosts yet. Add one with "synod host add NAME", or start some on this computer with "synod lab up".');
-    return [];
-  }
   const unasked = hosts.filter((host) => host.nodeIds.length === 0 && host.reachability.state === 'unknown');
-  if (unasked.length > 0)
-    note(
-      `Hosts without nodes are not monitored. To check them: synod host check ${unasked.map(({ name }) => name).join(' ')}`,
-    );
-  const percent = (ratio: number | null | undefined) =>
-    ratio === null || ratio === undefined ? null : formatPercent(ratio);
-  const hasLabels = hosts.some(({ labels }) => labels !== undefined);
-  const others = networkFields.filter((field) => hosts.some((host) => host[field] !== undefined));
-  return table(
-    [
-      'host',
-      'address',
-      'user',
-      'transport',
-      'state',
-      'cpu',
-      'nodes',
-      ...others.map((field) => networkTexts[field].label.toLowerCase()),
-      ...(hasLabels ? ['labels'] : []),
-    ],
-    hosts.map((host) => [
-      host.name,
-      `${host.address}:${host.port}`,
-      host.user,
-      host.transport,
-      host.reachability.state,
-      percent(host.sample?.cpuRatio),
-      host.nodeIds.length,
-      ...others.map((field) => host[field] ?? 'default'),
-      ...(hasLabels ? [showLabels(host).join(' ')] : []),
-    ]),
-  );
+  const names = unasked.map(({ name }) => name).join(' ');
+  if (names !== '') note(`Hosts without nodes are not monitored. To check them: synod host check ${names}`);
+  const columns: Columns<HostView> = {
+    host: (one) => one.name,
+    address: (one) => `${one.address}:${one.port}`,
+    user: (one) => one.user,
+    transport: (one) => one.transport,
+    state: (one) => one.reachability.state,
+    cpu: ({ sample }) => (sample?.cpuRatio == null ? null : formatPercent(sample.cpuRatio)),
+    nodes: (one) => one.nodeIds.length,
+  };
+  for (const field of networkFields.filter((one) => hosts.some((host) => host[one] !== undefined)))
+    columns[networkTexts[field].label.toLowerCase()] = (one) => one[field] ?? 'default';
+  if (hosts.some(({ labels }) => labels !== undefined)) columns['labels'] = (one) => showLabels(one).join(' ');
+  return table(hosts, columns) ?? [];
 }

@@ -1,64 +1,53 @@
-/** `synod incident export` and `open`. */
+/** A period in one file. */
 import { accessSync, constants, existsSync, openAsBlob, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { Command } from 'commander';
 import { readBundle } from '../../contract/bundle.ts';
 import { writePrivateFile } from '../../engine/computer/private-files.ts';
 import { FailureError, failureOf } from '../../engine/failures/failure.ts';
-import { type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
+import { command } from '../command.ts';
+import { type GlobalOptions, note, printResult, UsageError } from '../context.ts';
 import { localPath } from '../local-path.ts';
-import { type PeriodOptions, keptPeriodOf, since, upTo } from '../moment.ts';
 import { observedCluster } from '../observed.ts';
-import { resolveStateDir } from '../state-dir.ts';
+import { clusterOption, keptPeriodOf, outOption, periodOptions } from '../options.ts';
 
-interface ExportOptions extends PeriodOptions {
-  readonly cluster?: string;
-  readonly out: string;
-  readonly keyNames?: boolean;
-  readonly replaceAddresses?: boolean;
-}
-
-export function addBundleCommands(incident: Command, options: () => GlobalOptions): void {
-  incident
-    .command('export')
-    .description('save everything about a period of time in one file, without secrets or stored values')
-    .option('--cluster <name>', 'the cluster (default: the only one)')
-    .addOption(since('15m'))
-    .addOption(upTo())
-    .requiredOption('--out <file>', 'the file to create')
-    .option('--key-names', 'include the names of keys that operators changed, and the prefixes that clients used')
-    .option('--replace-addresses', 'replace addresses and names of machines by address-1, address-2, …')
-    .action((given: ExportOptions) => exportBundle(given, options()));
-
-  incident
-    .command('open')
-    .argument('<file>', 'a bundle')
-    .description('show a bundle, read-only; needs no state folder and no network')
-    .action((file: string) => openBundle(file, options()));
-}
-
-async function exportBundle(given: ExportOptions, options: GlobalOptions): Promise<void> {
-  const { keyNames, replaceAddresses } = given;
-  const period = keptPeriodOf(given);
-  const file = localPath(given.out);
-  if (existsSync(file)) throw new UsageError(`${given.out} already exists. Choose another name for --out`);
-  try {
-    accessSync(dirname(file), constants.W_OK);
-  } catch (error) {
-    throw new UsageError(`cannot write ${given.out}: ${failureOf(error).message}`);
-  }
-  const { base64, missing } = await withEngine(resolveStateDir(options.state), async (client) => {
-    const { clusterId } = await observedCluster(client, given.cluster);
-    return client.bundles.export({ clusterId, ...period, keyNames, replaceAddresses });
-  });
-  const content = Buffer.from(base64, 'base64');
-  await writePrivateFile(file, content).catch(async (error: NodeJS.ErrnoException) => {
-    const message = `Cannot write ${given.out}: ${error.message}`;
-    throw new FailureError({ kind: 'bundleNotSaved', message, nextStep: 'Choose another path for --out.' });
-  });
-  for (const text of missing) note(`  missing: ${text}`);
-  printResult(options, { ok: true, file, bytes: content.length, missing }, () => `Saved to ${given.out}.`);
-}
+export const bundleCommands = [
+  command('incident export', {
+    about: 'save everything about a period in one bundle, without secrets or stored values',
+    options: {
+      ...clusterOption,
+      ...periodOptions('15m'),
+      ...outOption,
+      '--key-names': 'include the keys that operators changed, and the prefixes that clients used',
+      '--replace-addresses': 'replace addresses and names of machines by address-1, address-2, …',
+    },
+    prepare(given) {
+      const [period, file] = [keptPeriodOf(given), localPath(given.out)];
+      if (existsSync(file)) throw new UsageError(`${given.out} already exists. Choose another name for --out`);
+      try {
+        accessSync(dirname(file), constants.W_OK);
+      } catch (error) {
+        throw new UsageError(`cannot write ${given.out}: ${failureOf(error).message}`);
+      }
+      return { period, file };
+    },
+    async run({ keyNames, replaceAddresses, ...given }, client, { period, file }) {
+      const { clusterId } = await observedCluster(client, given.cluster);
+      const { base64, missing } = await client.bundles.export({ clusterId, ...period, keyNames, replaceAddresses });
+      const content = Buffer.from(base64, 'base64');
+      await writePrivateFile(file, content).catch((error: Error) => {
+        const message = `Cannot write ${given.out}: ${error.message}`;
+        throw new FailureError({ kind: 'bundleNotSaved', message, nextStep: 'Choose another path for --out.' });
+      });
+      for (const text of missing) note(`  missing: ${text}`);
+      printResult(given, { file, bytes: content.length, missing }, () => `Saved to ${given.out}.`);
+    },
+  }),
+  command('incident open <file>', {
+    about: 'show a bundle, read-only; needs no state folder and no network',
+    engine: 'none',
+    run: (given) => openBundle(given.file, given),
+  }),
+];
 
 async function openBundle(typed: string, options: GlobalOptions): Promise<void> {
   const path = localPath(typed);
@@ -71,7 +60,7 @@ async function openBundle(typed: string, options: GlobalOptions): Promise<void> 
   const file = await openAsBlob(path);
   const { outline, fromUnixMs, toUnixMs, incidents, explanations, missing } = await readBundle(file).catch(
     (error: Error) => {
-      const nextStep = 'Copy the file again, or make a new one with `synod incident export`.';
+      const nextStep = 'Copy the file again, or make a new one: synod incident export --out FILE';
       throw new FailureError({ kind: 'badBundle', message: `${typed}: ${error.message}`, nextStep });
     },
   );
@@ -79,6 +68,6 @@ async function openBundle(typed: string, options: GlobalOptions): Promise<void> 
   const { showBundle } = await import('../console.ts');
   await showBundle(await file.bytes(), {
     hasWindow: options.json !== true,
-    onAddress: (url) => printResult(options, { ok: true, url, ...about }, () => url),
+    onAddress: (url) => printResult(options, { url, ...about }, () => url),
   });
 }

@@ -1,107 +1,122 @@
-/** `synod incident`: what went wrong, and why. */
-import type { Command } from 'commander';
+/** What went wrong, and why. */
 import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { Explanation, Finding } from '../../contract/causes.ts';
 import { wayToRenew } from '../../contract/certificates.ts';
-import { concerns, type Happenings, type Incident, type Symptom, type Thresholds } from '../../contract/incidents.ts';
+import {
+  concerns,
+  type Happenings,
+  hasCause,
+  type Incident,
+  periodAround,
+  type Symptom,
+} from '../../contract/incidents.ts';
 import { readDuration } from '../../contract/quantities.ts';
-import { formatTime } from '../../contract/times.ts';
+import type { Columns } from '../../contract/tables.ts';
+import { formatTime, readTime } from '../../contract/times.ts';
+import { counted } from '../../engine/status/wording.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { type GlobalOptions, printResult, withEngine, withEngineAnew, withEngineToRead } from '../context.ts';
+import { command, group } from '../command.ts';
+import { type GlobalOptions, printResult, UsageError, withEngineAnew, withEngineToRead } from '../context.ts';
 import { findCluster } from '../find.ts';
 import { hintsFor } from '../hints.ts';
 import { type Lines, paragraphs } from '../lines.ts';
-import { type PeriodOptions, periodOf, since, upTo } from '../moment.ts';
 import { observedCluster, observedFleet } from '../observed.ts';
-import { resolveStateDir } from '../state-dir.ts';
+import { accepted, clusterOption, milliseconds, periodOf, periodOptions, wholeNumber } from '../options.ts';
 import { table } from '../table.ts';
-import { accepted, milliseconds } from '../values.ts';
-import { addBundleCommands } from './incident-bundle.ts';
-import { addImitationCommands } from './incident-drill.ts';
-import { findIncident, timeZone } from './incident-input.ts';
-import { addNoteCommands } from './incident-notes.ts';
-import { wholeNumber } from './lab.ts';
 
-export function addIncidentCommands(program: Command): void {
-  const incident = program.command('incident').description('list incidents, explain them, and share them as bundles');
-  const options = () => program.opts<GlobalOptions>();
-  const withClient = (work: (client: EngineClient) => Promise<void>) =>
-    withEngine(resolveStateDir(options().state), work);
-
-  incident
-    .command('list')
-    .description('list incidents, including those that occurred while no console was running')
-    .option('--cluster <name>', 'only incidents of this cluster and its hosts')
-    .action((given: { cluster?: string }) =>
-      withEngineToRead(resolveStateDir(options().state), async (client) => {
-        const fleet = await observedFleet(client);
-        const only = given.cluster === undefined ? null : findCluster(fleet, given.cluster);
-        const incidents = (await client.incidents.list()).filter(
-          (one) => !only || concerns(one, only.clusterId, only.nodes),
-        );
-        printResult(options(), { ok: true, incidents }, () =>
-          incidents.length === 0 ? 'No incidents are known.' : incidentTable(incidents),
-        );
-      }),
-    );
-
-  incident
-    .command('show')
-    .argument('<id>', 'its number in the list')
-    .description('show an incident with its symptoms, cause, events, actions and notes')
-    .action((id: string) => withClient((client) => show(client, id, options())));
-
-  incident
-    .command('explain')
-    .description('explain what happened in a period of time, where and why')
-    .option('--cluster <name>', 'the cluster (default: the only one)')
-    .addOption(since('15m'))
-    .addOption(upTo())
-    .action((given: PeriodOptions & { cluster?: string }) =>
-      withClient(async (client) => {
-        const period = periodOf(given);
-        const { clusterId } = await observedCluster(client, given.cluster);
-        const explanation = await client.causes.explain({ clusterId, ...period, timeZone: timeZone() });
-        printResult(options(), { ok: true, ...explanation }, () => describe(explanation));
-      }),
-    );
-
-  addImitationCommands(incident, options);
-  addNoteCommands(incident, options);
-  addBundleCommands(incident, options);
-
-  incident
-    .command('thresholds')
-    .description('show or change when incidents are opened')
-    .option(
-      '--lasts-seconds <n>',
-      'how long a problem must last to open an incident',
-      (text) => accepted(readDuration(text, { bare: 's', min: 2000, max: 600_000, step: 1000 })) / 1000,
-    )
-    .option(
-      '--slow-factor <n>',
-      'commits count as slow at this many times their usual 99th percentile',
-      wholeNumber(2, 1000),
-    )
-    .option(
-      '--slow-floor-ms <n>',
-      'commits faster than this never count as slow',
-      milliseconds({ min: 1, max: 60_000 }),
-    )
-    .action(async (given: Partial<Thresholds>) => {
-      const stateDir = resolveStateDir(options().state);
-      const now = await (Object.keys(given).length === 0
-        ? withEngineToRead(stateDir, (client) => client.incidents.thresholds())
-        : withEngineAnew(stateDir, async (client) =>
-            client.incidents.setThresholds({ ...(await client.incidents.thresholds()), ...given }),
-          ));
+export const incidentCommands = [
+  group('incident', 'list incidents, explain them, and share them as bundles'),
+  command('incident list', {
+    about: 'list incidents with their ids, also from times when no console ran',
+    options: { '--cluster <name>': 'only those of this cluster and its hosts' },
+    engine: 'reading',
+    async run(given, client) {
+      const fleet = await observedFleet(client);
+      const only = given.cluster === undefined ? null : findCluster(fleet, given.cluster);
+      const all = await client.incidents.list();
+      const incidents = all.filter((one) => !only || concerns(one, only.clusterId, only.nodes));
+      printResult(given, { incidents }, () => table(incidents, incidentColumns) ?? 'No incidents are known.');
+    },
+  }),
+  command('incident show <id>', {
+    about: 'show its symptoms, cause, events, actions and notes',
+    run: (given, client) => show(client, given.id, given),
+  }),
+  command('incident explain', {
+    about: 'explain what happened in a period, where and why',
+    options: { ...clusterOption, ...periodOptions('15m') },
+    async run(given, client) {
+      const period = periodOf(given);
+      const { clusterId } = await observedCluster(client, given.cluster);
+      const explanation = await client.causes.explain({ clusterId, ...period, timeZone: timeZone() });
+      printResult(given, explanation, () => describe(explanation));
+    },
+  }),
+  command('incident note <text>', {
+    about: 'attach a note to a moment; incidents and bundles of that time show it',
+    options: {
+      ...clusterOption,
+      '--at <time>': { about: 'how long ago (15m), a time (14:02), or a date and time', default: 'now' },
+    },
+    prepare({ at }) {
+      const atUnixMs = readTime(at, { nowUnixMs: Date.now() });
+      if (typeof atUnixMs !== 'number') throw new UsageError(`--at ${at}: ${atUnixMs.message}`);
+      return atUnixMs;
+    },
+    async run(given, client, atUnixMs) {
+      const { clusterId } = await observedCluster(client, given.cluster);
+      const note = await client.incidents.addNote({ clusterId, atUnixMs, text: given.text });
+      printResult(given, { note }, () => `Note ${note.noteId} is attached to ${formatTime(atUnixMs)}.`);
+    },
+  }),
+  command('incident remove-note <id>', {
+    about: 'remove a note; "incident show" prints its id',
+    async run(given, client) {
+      await client.incidents.removeNote({ noteId: given.id });
+      printResult(given, {}, () => `There is no note ${given.id} now.`);
+    },
+  }),
+  command('incident thresholds', {
+    about: 'show or change when incidents are opened',
+    options: {
+      '--lasts-seconds <n>': {
+        about: 'how long a problem must last',
+        parse: (text: string) =>
+          accepted(readDuration(text, { bare: 's', min: 2000, max: 600_000, step: 1000 })) / 1000,
+      },
+      '--slow-factor <n>': {
+        about: 'commits are slow at this many times their usual p99',
+        parse: wholeNumber(2, 1000),
+      },
+      '--slow-floor-ms <n>': { about: 'faster commits are never slow', parse: milliseconds({ min: 1, max: 60_000 }) },
+    },
+    engine: 'none',
+    async run(given) {
+      const change = async (client: EngineClient) => {
+        const { lastsSeconds, slowFactor, slowFloorMs } = { ...(await client.incidents.thresholds()), ...given };
+        return client.incidents.setThresholds({ lastsSeconds, slowFactor, slowFloorMs });
+      };
+      const now = await (given.flags.length > 0
+        ? withEngineAnew(given, change)
+        : withEngineToRead(given, (client) => client.incidents.thresholds()));
       const slow = `${now.slowFactor} times their usual 99th percentile, and at least ${now.slowFloorMs} ms`;
-      printResult(
-        options(),
-        { ok: true, ...now },
-        () => `An incident opens after ${now.lastsSeconds} s. Commits are slow at ${slow}.`,
-      );
-    });
+      printResult(given, now, () => `An incident opens after ${now.lastsSeconds} s. Commits are slow at ${slow}.`);
+    },
+  }),
+];
+
+export const timeZone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
+
+/** There is a `period` if recordings can tell its cause. Throws UsageError. */
+export async function findIncident(client: EngineClient, id: string) {
+  const { clusters, atUnixMs } = await observedFleet(client);
+  const known = await client.incidents.list();
+  const incident = known.find(({ incidentId }) => String(incidentId) === id);
+  if (incident === undefined) throw new UsageError(`there is no incident "${id}". For a list: synod incident list`);
+  const cluster = clusters.find(({ clusterId, nodes }) => concerns(incident, clusterId, nodes));
+  const period = cluster &&
+    hasCause(incident) && { clusterId: cluster.clusterId, ...periodAround(incident, atUnixMs, known) };
+  return { incident, cluster, period };
 }
 
 async function show(client: EngineClient, id: string, options: GlobalOptions): Promise<void> {
@@ -109,9 +124,9 @@ async function show(client: EngineClient, id: string, options: GlobalOptions): P
   const isToRenew = cluster !== undefined && incident.kind === 'certificates' && incident.endedAtUnixMs === null;
   const explanation = period ? await client.causes.explain({ ...period, timeZone: timeZone() }) : null;
   const { events = [], actions = [], notes = [] } = period ? await client.incidents.happenings(period) : {};
-  printResult(options, { ok: true, incident, explanation, events, actions, notes }, () =>
+  printResult(options, { incident, explanation, events, actions, notes }, () =>
     paragraphs([
-      incidentTable([incident]),
+      table([incident], incidentColumns) ?? [],
       incident.text,
       ...(isToRenew ? hintsFor({ remedies: [wayToRenew(cluster.name, cluster.keys)] }) : []),
       ...section('Symptoms', (incident.symptoms ?? []).flatMap(symptomLines)),
@@ -122,14 +137,14 @@ async function show(client: EngineClient, id: string, options: GlobalOptions): P
   );
 }
 
-function incidentTable(incidents: readonly Incident[]): Lines {
-  const what = ({ title, symptoms: { length } = [] }: Incident) =>
-    length === 0 ? title : `${title} (and ${length} more ${length === 1 ? 'symptom' : 'symptoms'})`;
-  return table(
-    ['id', 'began', 'lasted', 'level', 'what'],
-    incidents.map((one) => [one.incidentId, formatTime(one.beganAtUnixMs), lasted(one), one.level, what(one)]),
-  );
-}
+const incidentColumns: Columns<Incident> = {
+  id: (one) => one.incidentId,
+  began: (one) => formatTime(one.beganAtUnixMs),
+  lasted,
+  level: (one) => one.level,
+  what: ({ title, symptoms }) =>
+    symptoms?.length ? `${title} (and ${counted(symptoms.length, 'more symptom')})` : title,
+};
 
 function lasted({ beganAtUnixMs, endedAtUnixMs, isEndKnown }: Symptom): string {
   if (endedAtUnixMs === null) return 'open';

@@ -1,8 +1,7 @@
-/** `synod kv export|import`: the keys of a prefix as a JSON file. */
+/** The keys of a prefix as a JSON file. */
 import { existsSync } from 'node:fs';
 import { link, rename, rm, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
-import type { Command } from 'commander';
 import type { Imported } from '../../contract/key-file.ts';
 import {
   type ExportPart,
@@ -10,102 +9,82 @@ import {
   exportParts,
   type ImportPlan,
   keysIn,
+  MAX_KEY_FILE_BYTES,
   noTallies,
   previewImport,
-  MAX_KEY_FILE_BYTES,
   refuseLargeFile,
   runImport,
 } from '../../contract/key-transfer.ts';
 import { createPrivateFile } from '../../engine/computer/private-files.ts';
 import { counted } from '../../engine/status/wording.ts';
 import { again } from '../again.ts';
-import { type GlobalOptions, Interrupted, printResult, UsageError } from '../context.ts';
+import { command, type Values } from '../command.ts';
+import { agreeToPreview } from '../consent.ts';
+import { Interrupted, printResult, UsageError } from '../context.ts';
+import { storedCluster } from '../find.ts';
 import { localPath } from '../local-path.ts';
 import { clearLive, isTerminal, printData, showLive } from '../output.ts';
 import { onFirstInterrupt } from '../signals.ts';
 import { readBytes } from '../text-input.ts';
-import { tellFirst } from '../told-first.ts';
-import { type PreviewedOptions, parseKey, previewed, type ReadOptions, reading, withData } from './data-options.ts';
-import { answered, read } from './kv-next.ts';
+import { answered, parseKey, previewedOptions, read, readOptions, whereOf } from './data.ts';
 
-interface ImportOptions extends PreviewedOptions {
-  readonly overwrite?: boolean;
-  readonly leased?: boolean;
-}
+const importOptions = {
+  '--overwrite': 'also write keys that have another value now',
+  '--leased': 'also write keys that had a lease; they will never expire',
+  ...previewedOptions,
+};
 
-export function addKeyFileCommands(program: Command, kv: Command): void {
-  reading(kv.command('export').argument('[prefix]').description('write the keys of a prefix with their values as JSON'))
-    .option('--out <file>', 'a new file that only you can read (default: stdout)')
-    .action(async (prefix: string | undefined, given: ReadOptions & { out?: string }) => {
-      const path = given.out === undefined ? null : localPath(given.out);
+export const keyFileCommands = [
+  command('kv export [prefix]', {
+    about: 'write keys with their values as JSON',
+    options: { ...readOptions, '--out <file>': 'a new file that only you can read (default: stdout)' },
+    prepare({ out, json }) {
+      const path = out === undefined ? null : localPath(out);
       if (path !== null && existsSync(path)) throw new UsageError(`${path} exists already. Choose another name`);
-      if (path === null && program.opts<GlobalOptions>().json)
-        throw new UsageError('with --json, give a file with --out');
-      await withData(program, given, async (client, where, cluster) => {
-        const parts = exportParts((page) => read(client, where.clusterId, () => client.kv.export(page)), {
-          ...where,
-          cluster,
-          prefix: parseKey(prefix ?? ''),
-        });
-        if (path === null) {
-          for await (const { text } of parts) await printData(text);
-          return;
-        }
+      if (path === null && json) throw new UsageError('with --json, give a file with --out');
+      return path;
+    },
+    async run(given, client, path) {
+      const { clusterId, name: cluster } = await storedCluster(client, given.cluster);
+      const order = { ...(await whereOf(client, given)), cluster, prefix: parseKey(given.prefix ?? '') };
+      const parts = exportParts((page) => read(client, clusterId, () => client.kv.export(page)), order);
+      if (path !== null) {
         const { keys, revision } = await save(parts, path);
-        printResult(
-          program.opts(),
-          { ok: true, path, keys, revision },
-          () => `${counted(keys, 'key')} of revision ${revision} ${keys === 1 ? 'is' : 'are'} in ${path}.`,
-        );
+        const text = `${counted(keys, 'key')} of revision ${revision} ${keys === 1 ? 'is' : 'are'} in ${path}.`;
+        return printResult(given, { path, keys, revision }, () => text);
+      }
+      for await (const { text } of parts) await printData(text);
+    },
+  }),
+  command('kv import <file>', {
+    about: 'write the keys of an export, after a preview; deletes none, and is safe to repeat',
+    options: importOptions,
+    prepare: async ({ file }) => entriesIn(await bytesOf(localPath(file))),
+    async run(given, client, entries) {
+      const { overwrite = false, leased: withLeased = false, why = null } = given;
+      const { clusterId, name } = await storedCluster(client, given.cluster);
+      const plan = await previewImport((batch) => answered(client, clusterId, () => client.kv.previewImport(batch)), {
+        clusterId,
+        entries,
+        withLeased,
       });
-    });
+      const { tallies, missing, different, leased } = plan;
+      const fileName = basename(given.file);
+      const title = `Import ${fileName} into ${name}`;
+      const preview = { title, ...wordsOf(plan, given), refusals: [], tallies, missing, different, leased };
+      await agreeToPreview(given, preview, { more: different.map((key) => `     differs: ${key}`) });
+      const batches = runImport((batch) => client.kv.import(batch), plan, { clusterId, overwrite, fileName, why });
+      const last = await follow(batches, plan.total);
+      printResult(
+        given,
+        { tallies: last?.tallies ?? noTallies },
+        () => last?.outcome ?? 'There are no keys to import.',
+      );
+    },
+  }),
+];
 
-  previewed(
-    kv
-      .command('import')
-      .argument('<file>')
-      .description('write the keys of an exported file; it shows first what would change'),
-  )
-    .option('--overwrite', 'also write keys that have another value now')
-    .option('--leased', 'also write keys that had a lease; they get none, and so never expire')
-    .addHelpText('after', '\nIt deletes no key. After an interruption, run it again: no key is written twice.')
-    .action(async (file: string, given: ImportOptions) => {
-      const { overwrite = false, leased: withLeased = false } = given;
-      const entries = entriesIn(await bytesOf(localPath(file)));
-      const options = program.opts<GlobalOptions>();
-      await withData(program, given, async (client, { clusterId }, cluster) => {
-        const plan = await previewImport((batch) => answered(client, clusterId, () => client.kv.previewImport(batch)), {
-          clusterId,
-          entries,
-          withLeased,
-        });
-        const { tallies, missing, different, leased } = plan;
-        const preview = {
-          title: `Import ${basename(file)} into ${cluster}`,
-          ...wordsOf(plan, given),
-          refusals: [],
-          tallies,
-          missing,
-          different,
-          leased,
-        };
-        const more = different.map((key) => `     differs: ${key}`);
-        if (!(await tellFirst(preview, { options, isAgreed: given.yes === true, more }))) return;
-        const about = { clusterId, overwrite, fileName: basename(file), why: given.why ?? null };
-        const last = await follow(
-          runImport((batch) => client.kv.import(batch), plan, about),
-          plan.total,
-        );
-        printResult(
-          options,
-          { ok: true, tallies: last?.tallies ?? noTallies },
-          () => last?.outcome ?? 'There are no keys to import.',
-        );
-      });
-    });
-}
-
-function wordsOf({ tallies, leased }: ImportPlan, given: ImportOptions) {
+function wordsOf({ tallies, leased }: ImportPlan, given: Values<typeof importOptions>) {
   const others = `${counted(tallies.different, 'key')} with another value`;
   const ofLeases = `${counted(leased, 'key')} had a lease`;
   return {
@@ -145,8 +124,7 @@ async function follow(batches: AsyncIterable<Imported>, total: number): Promise<
 }
 
 function interrupted(message: string, purpose: string): Interrupted {
-  const nowhere = { host: null, step: null, command: null, exitCode: null, stderr: null };
-  return new Interrupted({ ...nowhere, kind: 'interrupted', message, nextStep: `${purpose}: ${again({})}` });
+  return new Interrupted({ kind: 'interrupted', message, nextStep: `${purpose}: ${again({})}` });
 }
 
 async function bytesOf(path: string): Promise<Uint8Array> {

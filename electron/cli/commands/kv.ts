@@ -1,132 +1,180 @@
-/**
- * `synod kv list|get|put|del`: reads and changes keys. An existing key can be changed or deleted only with the revision
- * that the person has seen.
- */
-import type { Command } from 'commander';
+/** Reads and changes keys. An existing key is changed or deleted only at the revision that the person has seen. */
 import { MOST_REQUEST_BYTES } from '../../../cluster-node/contract/cluster-settings.ts';
+import type { KeysFound } from '../../contract/key-search.ts';
 import { MAX_STORED_BYTES } from '../../contract/kv.ts';
-import { addConsentOption, agree, type Consent } from '../consent.ts';
-import { type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
-import { findCluster } from '../find.ts';
+import { sizeColumns, sizeRows } from '../../contract/tables.ts';
+import { counted } from '../../engine/status/wording.ts';
+import type { EngineClient } from '../../serve/engine-socket.ts';
+import { again } from '../again.ts';
+import { command, group } from '../command.ts';
+import { agree, refuseOtherName } from '../consent.ts';
+import { CommandFailure, failureIn, note, printResult, UsageError } from '../context.ts';
+import { storedCluster } from '../find.ts';
+import { clusterOption, consentOptions, wholeNumber, whyOption } from '../options.ts';
 import { printData, printJson } from '../output.ts';
-import { resolveStateDir } from '../state-dir.ts';
-import { table } from '../table.ts';
+import { grid, table } from '../table.ts';
 import { readBytes } from '../text-input.ts';
-import { ofCluster, parseKey, parseRevision, type ReadOptions, reading, withData } from './data-options.ts';
-import { addKeyFileCommands } from './kv-files.ts';
-import { addKeyHistoryCommands } from './kv-history.ts';
-import { change, noSuchKey, read, revisionToDelete } from './kv-next.ts';
-import { addKeySearchCommands } from './kv-search.ts';
+import { answered, noSuchKey, parseKey, parseRevision, read, readOptions, whereOf } from './data.ts';
 
 const MOST_LISTED = 10_000;
-
 const NEWLINE = 0x0a;
+const KEYS = String.raw`Keys are typed as they are listed: \n, \t, \r, \xNN for other bytes, and \\ for a backslash.`;
 
-const KEYS = String.raw`
-Keys are typed as they are listed: \n, \t, \r, \xNN for a byte that is not printable, and \\ for a backslash.`;
+export const seenOption = { '--seen <revision>': 'refuse if the key has changed since this revision' };
 
-interface ChangeOptions {
-  readonly cluster?: string;
-  readonly seen?: string;
-  readonly why?: string;
-}
-
-export function addKeyValueCommands(program: Command): void {
-  const kv = program.command('kv').description('read and change the keys of a cluster').addHelpText('after', KEYS);
-  const stateDir = () => resolveStateDir(program.opts<GlobalOptions>().state);
-  const changing = (command: Command) =>
-    ofCluster(command)
-      .option('--seen <revision>', 'the revision of the value that you have seen; refused if the key has changed since')
-      .option('--why <text>', 'the reason, for the audit');
-
-  reading(
-    kv.command('list').argument('[prefix]').description('list keys that start with the prefix; a folder is one line'),
-  )
-    .option('--flat', 'list every key, without folders')
-    .action(async (prefix: string | undefined, given: ReadOptions & { flat?: boolean }) => {
-      await withData(program, given, async (client, from) => {
-        const where = { ...from, prefix: parseKey(prefix ?? ''), from: null };
-        const order = { ...where, delimiter: given.flat ? null : '/', limit: MOST_LISTED };
-        const listed = await read(client, where.clusterId, () => client.kv.list(order));
-        if (listed.next !== null)
-          note(`Only the first ${listed.entries.length} lines are listed. Use a longer prefix.`);
-        const none = prefix === undefined ? 'No keys yet.' : `No key starts with ${prefix}.`;
-        printResult(program.opts(), { ok: true, ...listed }, () =>
-          listed.entries.length === 0
-            ? none
-            : table(
-                ['key', 'written at revision', 'keys'],
-                listed.entries.map((entry) =>
-                  entry.kind === 'folder' ? [entry.prefix, '', entry.keys] : [entry.key, entry.modRevision, ''],
-                ),
-              ),
-        );
-      });
-    });
-
-  reading(
-    kv.command('get').argument('<key>').description('print the exact value on stdout, and its revision on stderr'),
-  ).action(async (key: string, given: ReadOptions) => {
-    await withData(program, given, async (client, from) => {
-      const where = { ...from, key: parseKey(key) };
-      const order = { ...where, valueBytesUpTo: MAX_STORED_BYTES };
-      const answer = await read(client, where.clusterId, () => client.kv.get(order));
-      const { found, node, revision } = answer;
-      if (found === null) throw noSuchKey(key, `according to ${node} at revision ${revision}`);
-      if (program.opts<GlobalOptions>().json) return printJson({ ok: true, ...answer });
-      const lease = found.lease === null ? '' : `, deleted when lease ${found.lease} ends`;
-      note(
-        `version ${found.version}, written at revision ${found.modRevision}${lease}; read from ${node} at revision ${revision}`,
+export const keyCommands = [
+  group('kv', 'read and change the keys of a cluster', KEYS),
+  command('kv list [prefix]', {
+    about: 'list keys; a folder is one line',
+    options: { ...readOptions, '--flat': 'list every key, without folders' },
+    async run(given, client) {
+      const where = { ...(await whereOf(client, given)), prefix: parseKey(given.prefix ?? '') };
+      const order = { ...where, from: null, delimiter: given.flat ? null : '/', limit: MOST_LISTED };
+      const page = await read(client, where.clusterId, () => client.kv.list(order));
+      if (page.next !== null) note(`Only the first ${page.entries.length} lines are listed. Use a longer prefix.`);
+      const rows = page.entries.map((one) =>
+        one.kind === 'folder' ? [one.prefix, '', one.keys] : [one.key, one.modRevision, ''],
       );
+      printResult(given, page, () =>
+        rows.length === 0 ? noKeys(given.prefix) : grid(['key', 'written at revision', 'keys'], rows),
+      );
+    },
+  }),
+  command('kv get <key>', {
+    about: 'print the exact value on stdout, and its revision on stderr',
+    options: readOptions,
+    async run(given, client) {
+      const order = { ...(await whereOf(client, given)), key: parseKey(given.key), valueBytesUpTo: MAX_STORED_BYTES };
+      const answer = await read(client, order.clusterId, () => client.kv.get(order));
+      const { found } = answer;
+      const source = `${answer.node} at revision ${answer.revision}`;
+      if (found === null) throw noSuchKey(given.key, `according to ${source}`);
+      if (given.json) return printJson({ ok: true, ...answer });
+      const lease = found.lease === null ? '' : `, deleted when lease ${found.lease} ends`;
+      note(`version ${found.version}, written at revision ${found.modRevision}${lease}; read from ${source}`);
       await printData(Buffer.from(found.value, 'base64'));
-    });
-  });
-
-  changing(
-    kv
-      .command('put')
-      .argument('<key>')
-      .argument('[value]', 'default: read from stdin, unchanged; at a terminal, without the final line break'),
-  )
-    .description('create a key; with --seen, change an existing one')
-    .addHelpText('after', '\nThe key keeps its lease, if it has one. `kv get` shows it.')
-    .action(async (key: string, value: string | undefined, given: ChangeOptions) => {
-      const seenRevision = parseRevision(given.seen) ?? 0;
-      if (value === undefined && program.opts<GlobalOptions>().sudoPasswordStdin && !process.stdin.isTTY)
+    },
+  }),
+  command('kv put <key> [value]', {
+    about: 'create a key; with --seen, change one, which keeps its lease',
+    args: { value: 'default: stdin, unchanged; at a terminal, without the final line break' },
+    options: { ...clusterOption, ...seenOption, ...whyOption },
+    async prepare({ key, value, seen, sudoPasswordStdin }) {
+      const seenRevision = parseRevision(seen) ?? 0;
+      if (value === undefined && sudoPasswordStdin && !process.stdin.isTTY)
         throw new UsageError('--sudo-password-stdin has read stdin; give the value as an argument');
       const bytes = value === undefined ? await valueFromStdin(parseKey(key)) : Buffer.from(value);
-      await withEngine(stateDir(), async (client) => {
-        const { clusterId } = findCluster(await client.fleet.get(), given.cluster);
-        const at = { clusterId, key: parseKey(key) };
-        const order = { ...at, value: bytes.toString('base64'), why: given.why ?? null, seenRevision };
-        const revision = await change(client, at, () => client.kv.put(order));
-        printResult(program.opts(), { ok: true, revision }, () => `${key} was written at revision ${revision}.`);
-      });
-    });
+      return { seenRevision, value: bytes.toString('base64') };
+    },
+    async run({ key, why = null, ...given }, client, written) {
+      const at = { clusterId: (await storedCluster(client, given.cluster)).clusterId, key: parseKey(key) };
+      const revision = await change(client, at, () => client.kv.put({ ...at, ...written, why }));
+      printResult(given, { revision }, () => `${key} was written at revision ${revision}.`);
+    },
+  }),
+  command('kv del <key>', {
+    about: 'delete a key',
+    options: { ...clusterOption, ...seenOption, ...consentOptions('key'), ...whyOption },
+    prepare: (given) => parseRevision(given.seen),
+    async run({ key, why = null, ...given }, client, seen) {
+      const at = { clusterId: (await storedCluster(client, given.cluster)).clusterId, key: parseKey(key) };
+      const seenRevision = await revisionToDelete(client, at, seen);
+      refuseOtherName(given, key);
+      await agree(given, { what: `This deletes ${key}, written at revision ${seenRevision}.` });
+      const revision = await change(client, at, () => client.kv.delete({ ...at, confirmKey: key, why, seenRevision }));
+      printResult(given, { revision }, () => `${key} was deleted at revision ${revision}.`);
+    },
+  }),
+  command('kv find [text]', {
+    about: 'list keys that contain the text, ignoring case',
+    options: {
+      ...readOptions,
+      '--prefix <prefix>': 'only keys that start with this',
+      '--values': 'also search the values',
+      '--deleted': 'search the deleted keys that can still be restored',
+      '--count <n>': { about: 'stop after this many', parse: wholeNumber(1, 10_000), default: 1000 },
+    },
+    prepare({ text, prefix = '', values: inValues = false, deleted = false }) {
+      if (text === undefined && !deleted) throw new UsageError('give a text to search for, or --deleted');
+      return { text: parseKey(text ?? ''), prefix: parseKey(prefix), inValues, deleted };
+    },
+    async run({ count, ...given }, client, search) {
+      const where = await whereOf(client, given);
+      const found: KeysFound['found'] = [];
+      let last: KeysFound | null = null;
+      while (last === null || (last.next !== null && found.length < count)) {
+        const order = { ...where, ...search, from: last?.next ?? null, limit: count - found.length };
+        last = await read(client, where.clusterId, (): Promise<KeysFound> => client.kv.find(order));
+        found.push(...last.found);
+      }
+      const { node, revision, next } = last;
+      if (next !== null)
+        note(`The list stops after ${counted(found.length, 'key')}. Use --prefix, or a higher --count.`);
+      const when = `${search.deleted ? 'deleted' : 'written'} at revision`;
+      const lines = () => table(found, { key: (one) => one.key, [when]: (one) => one.modRevision });
+      printResult(given, { node, revision, found, hasMore: next !== null }, () => lines() ?? 'No key was found.');
+    },
+  }),
+  command('kv sizes [prefix]', {
+    about: 'show the size of each folder, without history',
+    options: { ...readOptions, '--delimiter <text>': { about: 'what ends a folder', default: '/' } },
+    async run({ prefix, delimiter, ...given }, client) {
+      const order = { ...(await whereOf(client, given)), prefix: parseKey(prefix ?? ''), delimiter };
+      const sizes = await read(client, order.clusterId, () => client.kv.sizes(order));
+      const rows = [...sizeRows(sizes), { ...sizes.total, name: '(all)' }].filter(({ keys }) => keys > 0);
+      printResult(given, sizes, () => table(rows, sizeColumns) ?? noKeys(prefix));
+    },
+  }),
+];
 
-  addConsentOption(changing(kv.command('del').argument('<key>').description('delete a key')))
-    .option('--confirm <key>', 'like --yes, but only if this is the key')
-    .action(async (key: string, given: ChangeOptions & Consent) => {
-      const seen = parseRevision(given.seen);
-      await withEngine(stateDir(), async (client) => {
-        const { clusterId } = findCluster(await client.fleet.get(), given.cluster);
-        const at = { clusterId, key: parseKey(key) };
-        const seenRevision = await revisionToDelete(client, at, seen);
-        await agree(given, { what: `This deletes ${key}, written at revision ${seenRevision}.`, name: key });
-        const order = { ...at, confirmKey: key, why: given.why ?? null, seenRevision };
-        const revision = await change(client, at, () => client.kv.delete(order));
-        printResult(program.opts(), { ok: true, revision }, () => `${key} was deleted at revision ${revision}.`);
-      });
-    });
-
-  addKeySearchCommands(program, kv);
-  addKeyHistoryCommands(program, kv);
-  addKeyFileCommands(program, kv);
-}
+const noKeys = (prefix?: string) => (prefix === undefined ? 'No keys yet.' : `No key starts with ${prefix}.`);
 
 async function valueFromStdin(key: string): Promise<Buffer> {
   if (process.stdin.isTTY) note(`Type the value of ${key}. Press Ctrl-D on an empty line to finish.`);
   const typed = await readBytes('-', MOST_REQUEST_BYTES);
   // The final Enter only made Ctrl-D possible, so it is not part of the value.
   return process.stdin.isTTY && typed.at(-1) === NEWLINE ? typed.subarray(0, -1) : typed;
+}
+
+interface Key {
+  readonly clusterId: string;
+  readonly key: string;
+}
+
+/**
+ * Changes a key and returns the new revision. If the key has changed since it was read, the failure includes the
+ * command that overwrites the current revision.
+ */
+async function change(client: EngineClient, key: Key, make: () => Promise<{ revision: number }>): Promise<number> {
+  try {
+    return (await answered(client, key.clusterId, make)).revision;
+  } catch (error) {
+    const failure = failureIn(error);
+    if (failure.kind !== 'changedSince') throw error;
+    throw new CommandFailure({ ...failure, nextStep: asItIsNow(await revisionOf(client, key)) });
+  }
+}
+
+/**
+ * The revision of the value to delete. Throws before asking for confirmation, if it is not the revision that the person
+ * has seen.
+ */
+async function revisionToDelete(client: EngineClient, key: Key, seen: number | null): Promise<number> {
+  const current = await answered(client, key.clusterId, () => revisionOf(client, key));
+  if (current === null && seen === null) throw noSuchKey(key.key, 'so there is nothing to delete');
+  if (current !== null && (seen === null || seen === current)) return current;
+  const now = current === null ? 'was deleted' : `was written at revision ${current}, not at ${seen}`;
+  const nextStep = current === null ? 'For a list of keys: synod kv list' : asItIsNow(current);
+  throw new CommandFailure({ kind: 'changedSince', message: `${key.key} ${now}. Nothing was changed.`, nextStep });
+}
+
+function asItIsNow(revision: number | null): string {
+  const seen = revision === null ? null : String(revision);
+  return `Check the current value. To change it anyway: ${again({ '--seen': seen })}`;
+}
+
+/** The revision at which the value was written. null: the key does not exist. */
+async function revisionOf(client: EngineClient, key: Key): Promise<number | null> {
+  const { found } = await client.kv.get({ ...key, asKnownBy: null, revision: null, valueBytesUpTo: 0 });
+  return found === null ? null : found.modRevision;
 }

@@ -1,13 +1,13 @@
-import type { Command } from 'commander';
+/** What can be done to one node. */
 import * as z from 'zod';
 import type { Action } from '../../contract/actions.ts';
 import { act } from '../act.ts';
-import { addConsentOption, type Consent } from '../consent.ts';
-import { type GlobalOptions, printResult, withEngine } from '../context.ts';
+import { command, group } from '../command.ts';
+import { printResult } from '../context.ts';
 import { findNode } from '../find.ts';
+import { printOutcome } from '../follow.ts';
 import { observedCluster } from '../observed.ts';
-import { resolveStateDir } from '../state-dir.ts';
-import { wholeNumber } from './lab.ts';
+import { clusterOption, wholeNumber, yesOption } from '../options.ts';
 
 const verbs = [
   { word: 'start', kind: 'nodeStart', what: 'start a stopped node' },
@@ -15,6 +15,41 @@ const verbs = [
   { word: 'restart', kind: 'nodeRestart', what: 'stop and start a node' },
   { word: 'kill', kind: 'nodeKill', what: 'kill a node with SIGKILL; its service manager restarts it' },
 ] as const satisfies readonly { word: string; kind: Action['kind']; what: string }[];
+
+const options = { ...clusterOption, ...yesOption };
+
+export const nodeCommands = [
+  group('node', 'start, stop, restart or kill a node, or read its logs'),
+  ...verbs.map(({ word, kind, what }) =>
+    command(`node ${word} <node>`, {
+      about: what,
+      options,
+      async run(given, client) {
+        const cluster = await observedCluster(client, given.cluster);
+        const { nodeId } = findNode(cluster, given.node);
+        printOutcome(given, await act(client, { kind, clusterId: cluster.clusterId, nodeId }, given));
+      },
+    }),
+  ),
+  command('node log <node>', {
+    about: "print the last lines of a node's logs",
+    options: { '--lines <n>': { about: 'how many', parse: wholeNumber(1, 2000), default: 50 }, ...clusterOption },
+    async run(given, client) {
+      const { nodeId } = findNode(await observedCluster(client, given.cluster), given.node);
+      const { lines } = await client.nodes.log({ nodeId, lines: given.lines });
+      printResult(given, { nodeId, lines }, () => lines.map(readable));
+    },
+  }),
+  command('failover <node>', {
+    about: 'make a node the leader',
+    options,
+    async run(given, client) {
+      const cluster = await observedCluster(client, given.cluster);
+      const target = findNode(cluster, given.node).nodeId;
+      printOutcome(given, await act(client, { kind: 'failover', clusterId: cluster.clusterId, target }, given));
+    },
+  }),
+];
 
 const loggedSchema = z.object({
   time: z.string(),
@@ -33,39 +68,4 @@ function readable(line: string): string {
   } catch {
     return line;
   }
-}
-
-/** `synod node start|stop|restart|kill|log NODE [--cluster NAME]`. */
-export function addNodeCommands(program: Command): void {
-  const node = program.command('node').description('start, stop, restart or kill a node, or read its log');
-  for (const verb of verbs) {
-    addConsentOption(node.command(verb.word))
-      .argument('<node>', 'name or id')
-      .description(verb.what)
-      .option('--cluster <cluster>', 'its cluster, if there are several')
-      .action(async (name: string, given: Consent & { cluster?: string }) => {
-        const options = program.opts<GlobalOptions>();
-        await withEngine(resolveStateDir(options.state), async (client) => {
-          const cluster = await observedCluster(client, given.cluster);
-          const { nodeId } = findNode(cluster, name);
-          const operation = await act(client, { kind: verb.kind, clusterId: cluster.clusterId, nodeId }, given);
-          printResult(options, { ok: true, operation }, () => operation.outcome ?? operation.title);
-        });
-      });
-  }
-
-  node
-    .command('log')
-    .argument('<node>', 'name or id')
-    .description("print the last lines of a node's log")
-    .option('--lines <n>', 'how many', wholeNumber(1, 2000), 50)
-    .option('--cluster <cluster>', 'its cluster, if there are several')
-    .action(async (name: string, given: { lines: number; cluster?: string }) => {
-      const options = program.opts<GlobalOptions>();
-      await withEngine(resolveStateDir(options.state), async (client) => {
-        const { nodeId } = findNode(await observedCluster(client, given.cluster), name);
-        const { lines } = await client.nodes.log({ nodeId, lines: given.lines });
-        printResult(options, { ok: true, nodeId, lines }, () => lines.map(readable));
-      });
-    });
 }

@@ -3,33 +3,24 @@ import { listed } from '../../../cluster-node/contract/wording.ts';
 import { describeSecretFiles, type FilePlan, hasNothingToDo } from '../../contract/cluster-files.ts';
 import type { ClusterPlan } from '../../contract/clusters.ts';
 import type { QuorumAt } from '../../contract/members.ts';
-import type { Failure } from '../../contract/model.ts';
 import type { HostPlan } from '../../contract/plan.ts';
 import { survived } from '../../contract/survival.ts';
+import { counted } from '../../engine/status/wording.ts';
 import { commandLine } from '../again.ts';
-import { CommandFailure } from '../context.ts';
+import { checkRefusals } from '../consent.ts';
+import { note } from '../context.ts';
 import { hintsFor } from '../hints.ts';
-import { type Lines, labelled } from '../lines.ts';
+import { indented, type Lines, labelled } from '../lines.ts';
 
-export function refused(
-  plan: Pick<ClusterPlan, 'refusals' | 'remedies'>,
-  state = 'Nothing was changed.',
-): CommandFailure {
-  const nowhere: Omit<Failure, 'kind' | 'message' | 'nextStep'> = {
-    host: null,
-    step: 'plan',
-    command: null,
-    exitCode: null,
-    stderr: null,
-  };
+/** Throws CommandFailure if it is refused. */
+export function checkPlan(plan: Pick<ClusterPlan, 'refusals' | 'remedies'>, state = 'Nothing was changed.'): void {
   const nextStep = `${state} Fix the problem, then run the command again.`;
-  return new CommandFailure({
-    ...nowhere,
-    kind: 'planRefused',
-    message: plan.refusals.join(' '),
-    nextStep,
-    remedies: plan.remedies,
-  });
+  checkRefusals(plan, { kind: 'planRefused', step: 'plan', nextStep });
+}
+
+export function noteOnlyKeys(cluster: string): void {
+  const hints = hintsFor({ remedies: [{ kind: 'saveKeys', cluster }] });
+  note('This computer has the only copy of its keys.', ...indented(hints));
 }
 
 export function describePlan(plan: ClusterPlan): Lines {
@@ -39,7 +30,7 @@ export function describePlan(plan: ClusterPlan): Lines {
   return [
     ...notes,
     ...plan.hosts.map(describeHost),
-    `${plan.changes} changes on ${plan.hosts.filter((host) => host.steps.length > 0).length} hosts, plan ${plan.hash}.`,
+    `${counted(plan.changes, 'change')} on ${counted(plan.hosts.filter((host) => host.steps.length > 0).length, 'host')}, plan ${plan.hash}.`,
     'Hosts are changed at the same time. Running nodes are restarted one by one, each after the previous one follows the leader.',
     `To apply exactly this plan: ${commandLine(['cluster', 'apply', plan.name])} --plan ${plan.hash}`,
   ];
@@ -94,6 +85,6 @@ function describeHost({ host, steps, hints }: HostPlan): Lines {
 }
 
 export function describeQuorum({ when, voters, size, working, tolerates }: QuorumAt): string {
-  const margin = tolerates < 0 ? 'writes stop' : `tolerates ${tolerates === 0 ? 'no failure' : `${tolerates} more`}`;
-  return `${when.padEnd(6)} ${working} of ${voters} voters work, writes need ${size}: ${margin}`;
+  const tolerance = tolerates < 0 ? 'writes stop' : `tolerates ${tolerates === 0 ? 'no failure' : `${tolerates} more`}`;
+  return `${when.padEnd(6)} ${working} of ${voters === 1 ? '1 voter works' : `${voters} voters work`}, writes need ${size}: ${tolerance}`;
 }

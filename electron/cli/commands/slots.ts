@@ -1,41 +1,38 @@
-/** `synod slots`: the log as it is on each node's disk, and which slots are chosen. */
-import { type Command, InvalidArgumentError } from 'commander';
+/** The log as it is on each node's disk, and which slots are chosen. */
+import { InvalidArgumentError } from 'commander';
 import { formatBallot } from '../../../cluster-node/contract/ballot.ts';
 import type { ShownOperation, ShownValue } from '../../../cluster-node/contract/held-slots.ts';
 import type { SlotCell, SlotDetail, SlotRows } from '../../contract/slots.ts';
-import { type GlobalOptions, printResult, UsageError, withEngine } from '../context.ts';
+import { counted } from '../../engine/status/wording.ts';
+import { command } from '../command.ts';
+import { printResult, UsageError } from '../context.ts';
 import type { Lines } from '../lines.ts';
 import { observedCluster } from '../observed.ts';
-import { resolveStateDir } from '../state-dir.ts';
-import { table } from '../table.ts';
-import { wholeNumber } from './lab.ts';
+import { clusterOption, wholeNumber } from '../options.ts';
+import { grid } from '../table.ts';
 
-export function addSlotsCommand(program: Command): void {
-  program
-    .command('slots')
-    .argument('[slot]', 'a slot to show with its value (default: the newest slots)', slotNumber)
-    .description("show the log on each node's disk, and which slots are chosen")
-    .option('--cluster <cluster>', 'the cluster, if there are several')
-    .option('--from <slot>', 'first slot to show', slotNumber)
-    .option('--count <n>', 'number of slots', wholeNumber(1, 512), 20)
-    .action(
-      async (slot: number | undefined, given: { cluster?: string; from?: number; count: number }, command: Command) => {
-        if (slot !== undefined && (given.from !== undefined || command.getOptionValueSource('count') === 'cli'))
-          throw new UsageError('give either one slot, or --from and --count');
-        const options = program.opts<GlobalOptions>();
-        await withEngine(resolveStateDir(options.state), async (client) => {
-          // An engine that has just started must connect to the nodes first.
-          const { clusterId } = await observedCluster(client, given.cluster);
-          if (slot !== undefined) {
-            const detail = await client.slots.get({ clusterId, slot });
-            return printResult(options, { ok: true, ...detail }, () => describeSlot(detail));
-          }
-          const rows = await client.slots.window({ clusterId, fromSlot: given.from ?? null, count: given.count });
-          printResult(options, { ok: true, ...rows }, () => describeRows(rows));
-        });
-      },
-    );
-}
+export const slotsCommand = command('slots [slot]', {
+  about: "show the Paxos log on each node's disk, and which slots are chosen",
+  args: { slot: { about: 'show this one with its value (default: list the last slots)', parse: slotNumber } },
+  options: {
+    ...clusterOption,
+    '--from <slot>': { about: 'first slot to show', parse: slotNumber },
+    '--count <n>': { about: 'number of slots', parse: wholeNumber(1, 512), default: 20 },
+  },
+  prepare({ slot, from, flags }) {
+    if (slot && (from || flags.includes('--count')))
+      throw new UsageError('give either one slot, or --from and --count');
+  },
+  async run({ slot, from = null, count, ...given }, client) {
+    const { clusterId } = await observedCluster(client, given.cluster);
+    if (slot !== undefined) {
+      const detail = await client.slots.get({ clusterId, slot });
+      return printResult(given, detail, () => describeSlot(detail));
+    }
+    const rows = await client.slots.window({ clusterId, fromSlot: from, count });
+    printResult(given, rows, () => describeRows(rows));
+  },
+});
 
 function slotNumber(text: string): number {
   const slot = Number(text);
@@ -51,7 +48,7 @@ function describeRows({ acceptors, rows }: SlotRows): Lines {
   const lines = rows
     .slice(0, head + 1)
     .map(({ slot, judgement, cells }) => [slot, words[judgement.state], ...cells.map(cellInWords)]);
-  return [table(headers, lines), ...silent];
+  return [grid(headers, lines), ...silent];
 }
 
 const words = { chosen: 'yes', open: 'maybe', notChosen: 'not yet', empty: '-' } as const;
@@ -69,7 +66,7 @@ function describeSlot({ acceptors, row, value, valueFrom }: SlotDetail): Lines {
   ]);
   return [
     `slot ${row.slot}: ${row.judgement.reason}`,
-    table(['node', 'has', ''], cells),
+    grid(['node', 'has', ''], cells),
     value === null
       ? 'None of the nodes that answer has an undamaged copy of the value.'
       : describeValue(value).map((line, at, all) => (at === all.length - 1 ? `${line} (from ${valueFrom})` : line)),
@@ -86,7 +83,7 @@ function describeValue(value: ShownValue): string[] {
         `configuration ${value.configId}: ${value.members.map(({ name, role }) => `${name} (${role})`).join(', ')}`,
       ];
     case 'unreadable':
-      return [`${value.bytes.byteCount} bytes that cannot be decoded: ${value.reason}`];
+      return [`${counted(value.bytes.byteCount, 'byte')} that cannot be decoded: ${value.reason}`];
     case 'command': {
       const lines = value.operations.map(
         ({ branch, operation }) => `${branch === 'always' ? '' : `${branch} `}${inWords(operation)}`,

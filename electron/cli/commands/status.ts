@@ -1,5 +1,4 @@
-/** `synod cluster status`: shows the state of clusters once or continuously, or returns it as exit code. */
-import { type Command, Option } from 'commander';
+/** The state of clusters: once, continuously, or as exit code. */
 import { formatBallot } from '../../../cluster-node/contract/ballot.ts';
 import { clientEndpointOf } from '../../../cluster-node/contract/node-addresses.ts';
 import { isBroken, type PathState } from '../../../cluster-node/contract/probes.ts';
@@ -11,7 +10,9 @@ import type { ClusterView, NodeView } from '../../contract/model.ts';
 import { besideUndoing } from '../../contract/remedies.ts';
 import { describeInEffect, describeSchedule, takesBackups } from '../../contract/scheduled-backups.ts';
 import { notAppliedOf } from '../../contract/settings.ts';
+import type { Columns } from '../../contract/tables.ts';
 import { commandLine } from '../again.ts';
+import { command } from '../command.ts';
 import { type GlobalOptions, note, printResult, withEngineToRead } from '../context.ts';
 import { hintsFor } from '../hints.ts';
 import { type Lines, paragraphs } from '../lines.ts';
@@ -19,9 +20,8 @@ import { probedClusters } from '../observed.ts';
 import { isTerminal, outputGone, print, printJson, printScreen } from '../output.ts';
 import type { ReadingClient } from '../reading-client.ts';
 import { interrupted } from '../signals.ts';
-import { resolveStateDir } from '../state-dir.ts';
 import { wayToRecover } from '../stopped.ts';
-import { table } from '../table.ts';
+import { grid, table } from '../table.ts';
 
 /** 1 and 2 are not used, because they mean that the command itself failed. */
 const exitCodes = { ok: 0, warn: 3, unknown: 5, bad: 4 } as const satisfies Record<
@@ -29,37 +29,59 @@ const exitCodes = { ok: 0, warn: 3, unknown: 5, bad: 4 } as const satisfies Reco
   number
 >;
 
-const EXIT_CODES = `
-Exit codes: 0 done, 1 failed, 2 wrong use. With --exit-code: 0 healthy; 3 impaired,
-but writes work; 4 writes have stopped, or no client gets through; 5 unknown,
-starting, or there is no cluster. With several clusters, the worst one counts.`;
-
 const REDRAW_MS = 900;
 
-interface StatusOptions {
-  readonly exitCode?: boolean;
-  readonly watch?: boolean;
+export const statusCommands = [
+  command('cluster list', {
+    about: 'list all clusters with nodes, leader and health',
+    engine: 'reading',
+    async run(given, client) {
+      const clusters = await probedClusters(client, undefined);
+      printResult(given, { clusters }, () => table(clusters, clusterColumns) ?? 'No clusters yet.');
+    },
+  }),
+  ...(['cluster status [cluster]', 'status [cluster]'] as const).map((usage) =>
+    command(usage, {
+      about: 'show leader, health and progress of all nodes',
+      options: {
+        '--exit-code': "exit with the worst cluster's health",
+        '--watch': { about: 'update until Ctrl-C; with --json, one object per line', conflicts: ['exitCode'] },
+      },
+      notes: `
+With --exit-code: 0 healthy; 3 impaired, but writes work; 4 writes have stopped, or no
+client gets through; 5 unknown, starting, or there is no cluster.`,
+      engine: 'none',
+      run(given) {
+        const show = async (client: ReadingClient): Promise<void> => {
+          const clusters = await probedClusters(client, given.cluster);
+          if (given.watch) return watch(client, given, given.cluster && clusters[0]?.clusterId);
+          printResult(given, { clusters }, () => describeClusters(clusters));
+          if (given.exitCode) process.exitCode = exitCodeOf(clusters);
+        };
+        return withEngineToRead(given, show, { isRepeatable: !given.watch });
+      },
+    }),
+  ),
+];
+
+const clusterColumns: Columns<ClusterView> = {
+  cluster: (one) => one.name,
+  nodes: (one) => one.nodes.length,
+  leader: leaderOf,
+  health: (one) => one.health.headline,
+};
+
+function leaderOf({ nodes, leader, quorum }: ClusterView): string {
+  return (
+    nodes.find(({ nodeId }) => nodeId === leader?.nodeId)?.name ?? (quorum.tolerates === null ? 'unknown' : 'none')
+  );
 }
 
-export function addStatusCommand(program: Command, cluster: Command): void {
-  cluster
-    .command('status')
-    .argument('[cluster]')
-    .description('show leader, health and progress of all nodes')
-    .option('--exit-code', 'return the health as exit code')
-    .addOption(new Option('--watch', 'update until Ctrl-C; with --json, one object per line').conflicts('exitCode'))
-    .addHelpText('after', EXIT_CODES)
-    .action(async (name: string | undefined, given: StatusOptions) => {
-      const options = program.opts<GlobalOptions>();
-      const show = async (client: ReadingClient): Promise<void> => {
-        const clusters = await probedClusters(client, name);
-        if (given.watch)
-          return await follow(client, { options, clusterId: name === undefined ? undefined : clusters[0]?.clusterId });
-        printResult(options, { ok: true, clusters }, () => describeClusters(clusters));
-        if (given.exitCode) process.exitCode = exitCodeOf(clusters);
-      };
-      await withEngineToRead(resolveStateDir(options.state), show, { isRepeatable: given.watch !== true });
-    });
+function leaderLine(cluster: ClusterView): string {
+  const { leader } = cluster;
+  const ballot = leader && ` under ballot ${formatBallot(leader.ballot)}, by ${leader.believedBy} of ${leader.asked}`;
+  // Scripts find the leader by the label that was released.
+  return `${isTerminal('stdout') ? 'leader' : 'believed leader'}: ${leaderOf(cluster)}${ballot ?? ''}`;
 }
 
 function exitCodeOf(clusters: readonly ClusterView[]): number {
@@ -68,14 +90,8 @@ function exitCodeOf(clusters: readonly ClusterView[]): number {
   return exitCodes[(['bad', 'unknown', 'warn'] as const).find((level) => levels.has(level)) ?? 'ok'];
 }
 
-interface Followed {
-  readonly options: GlobalOptions;
-  /** undefined: all clusters. */
-  readonly clusterId: string | undefined;
-}
-
 /** Redraws the status at a terminal. Elsewhere, prints a line for each change of health. */
-async function follow(client: ReadingClient, { options, clusterId }: Followed): Promise<void> {
+async function watch(client: ReadingClient, options: GlobalOptions, clusterId: string | undefined): Promise<void> {
   const ended = new AbortController();
   void interrupted().then(() => ended.abort());
   const signal = AbortSignal.any([ended.signal, outputGone]);
@@ -142,7 +158,7 @@ function conditionOf({ condition, standing, isVouchedFor }: NodeView): string {
 }
 
 function keysLine({ keys, name }: ClusterView): string[] {
-  if (keys?.authorityKey === 'missing') return ["keys: the authority's key is not on this computer"];
+  if (keys?.authorityKey === 'missing') return ['keys: the CA key is not on this computer'];
   if (keys?.authorityKey !== 'onlyHere') return [];
   const command = commandLine(['cluster', 'export-keys', name, '--out', `${name}.keys`]);
   return [`keys: this computer has the only copy; export them: ${command}`];
@@ -207,12 +223,6 @@ function verdictLines(cluster: ClusterView): string[] {
 }
 
 function describeCluster(cluster: ClusterView): Lines {
-  const leader = cluster.leader;
-  const leads = cluster.nodes.find((node) => node.nodeId === leader?.nodeId)?.name;
-  const second =
-    leader === null
-      ? `believed leader: ${cluster.quorum.tolerates === null ? 'unknown' : 'none'}`
-      : `believed leader: ${leads} under ballot ${formatBallot(leader.ballot)}, by ${leader.believedBy} of ${leader.asked}`;
   const keys = labelKeysOf(cluster.nodes);
   const rows = cluster.nodes.map((node) => [
     node.name,
@@ -227,7 +237,7 @@ function describeCluster(cluster: ClusterView): Lines {
   ]);
   return [
     ...verdictLines(cluster),
-    second,
+    leaderLine(cluster),
     ...placementLines(cluster),
     ...certificatesLine(cluster),
     ...keysLine(cluster),
@@ -239,6 +249,6 @@ function describeCluster(cluster: ClusterView): Lines {
       `caution: ${caution.cause} ${caution.nextStep}`,
       ...hintsFor(caution).map((hint) => `  ${hint}`),
     ]),
-    table(['node', 'clients', 'condition', 'promised', 'decided', 'applied', 'behind', 'probes', ...keys], rows),
+    grid(['node', 'clients', 'condition', 'promised', 'decided', 'applied', 'behind', 'probes', ...keys], rows),
   ];
 }

@@ -1,36 +1,93 @@
-/** What `synod drill what-if` and `synod incident what-if` share. */
-import { Option } from 'commander';
+/** Turns an incident into a drill, and simulates either on variants of its cluster. */
+import { writeFileSync } from 'node:fs';
+import { MAX_SEED } from '../../contract/drills.ts';
 import {
   answerHead,
   answerRow,
+  caveatsOf,
+  doubtsOf,
   MAX_VARIANTS,
   readChange,
   type Variant,
   variantKeys,
   type WhatIfQuestion,
 } from '../../contract/what-if.ts';
+import { FailureError, failureOf } from '../../engine/failures/failure.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { UsageError } from '../context.ts';
+import { asCalled, commandLine } from '../again.ts';
+import { command } from '../command.ts';
+import { printResult, UsageError } from '../context.ts';
 import { waitingFor } from '../follow.ts';
-import { paragraphs } from '../lines.ts';
-import { collect } from '../options.ts';
-import { table } from '../table.ts';
+import { localPath } from '../local-path.ts';
+import { observedCluster } from '../observed.ts';
+import { repeated, wholeNumber } from '../options.ts';
+import { printData } from '../output.ts';
+import { grid } from '../table.ts';
+import { drillArgument, drillOptions, seeded } from './drill-run.ts';
+import { findIncident, timeZone } from './incident.ts';
 
-export interface VariantOptions {
-  readonly with?: string[];
-}
+const variantsOption = {
+  '--with <changes>': repeated(
+    `a variant, such as nodes=5,election-timeout=1s, of ${variantKeys.join(', ')} (default: more nodes, other timeouts and leaders)`,
+  ),
+};
 
-export function variantsOption(): Option {
-  return new Option(
-    '--with <changes>',
-    `one variant, such as nodes=5,election-timeout=1s; can be repeated. Changes: ${variantKeys.join(', ')} (default: more nodes, other timeouts, other leaders)`,
-  ).argParser(collect);
-}
+export const whatIfCommands = [
+  command('drill what-if <drill>', {
+    about: 'simulate a drill with other settings and layouts',
+    args: drillArgument,
+    options: { ...drillOptions, ...variantsOption },
+    async run(given, client) {
+      const file = await seeded(client, given.drill, given);
+      const { clusterId } = await observedCluster(client, given.cluster);
+      const { result, lines } = await askWhatIf(client, { ...file, clusterId }, given.with);
+      printResult(given, result, () => lines);
+    },
+  }),
+  command('incident what-if <id>', {
+    about: 'simulate an incident with other settings and layouts, and compare the write downtime',
+    options: { ...variantsOption, '--seed <number>': { about: 'default: 1', parse: wholeNumber(0, MAX_SEED) } },
+    async run({ seed = 1, ...given }, client) {
+      const drill = await imitate(client, given.id);
+      const { name: source, text, clusterId, speed } = drill;
+      const { result, lines } = await askWhatIf(client, { source, text, clusterId, speed, seed }, given.with);
+      const doubts = doubtsOf(drill, result.answers);
+      printResult(given, { ...result, doubts, drill }, () => [drill.sentence, caveatsOf(drill), doubts, '', lines]);
+    },
+  }),
+  command('incident drill <id>', {
+    about: 'print the drill that imitates an incident, and what it leaves out',
+    options: {
+      '--out <file>': 'write it to this file instead',
+      '--save': 'save it in this console instead, as incident-ID',
+      '--replace': 'overwrite that file or saved drill',
+    },
+    async run({ out, save, replace = false, ...given }, client) {
+      const drill = await imitate(client, given.id);
+      const { name, text } = drill;
+      if (save) await client.drills.save({ text, source: name, replace });
+      if (out) writeDrill(out, text, replace);
+      if (!out && !save && !given.json) return printData(text);
+      const check = commandLine(['drill', 'check', name, '--cluster', drill.cluster]);
+      printResult(given, drill, () => [
+        drill.sentence,
+        caveatsOf(drill),
+        out ? `The drill is in ${out}.` : [],
+        save ? `Saved as ${name}. To see what it would do: ${check}` : [],
+      ]);
+    },
+  }),
+];
 
-/** Throws UsageError. */
-export function variantsOf(options: VariantOptions): Variant[] | undefined {
-  if ((options.with?.length ?? 0) > MAX_VARIANTS) throw new UsageError(`give --with ${MAX_VARIANTS} times at most`);
-  return options.with?.map(readVariant);
+async function askWhatIf(client: EngineClient, question: WhatIfQuestion, changes: string[] | undefined) {
+  if (changes && changes.length > MAX_VARIANTS) throw new UsageError(`give --with ${MAX_VARIANTS} times at most`);
+  const variants = changes?.map(readVariant);
+  const { answers, limits } = await waitingFor('the simulator', client.drills.whatIf({ ...question, variants }));
+  const problems = answers.flatMap(({ title, problem }) => (problem === null ? [] : `${title}: ${problem}`));
+  return {
+    result: { ok: answers.every(({ figures }) => figures !== null), seed: question.seed, answers, limits },
+    lines: [grid(answerHead, answers.map(answerRow)), '', problems, limits],
+  };
 }
 
 function readVariant(text: string): Variant {
@@ -48,14 +105,34 @@ function readVariant(text: string): Variant {
   return variant;
 }
 
-/** Sets the exit code to 1 if a variant could not be simulated. */
-export async function askWhatIf(client: EngineClient, question: WhatIfQuestion) {
-  const { answers, limits } = await waitingFor('the simulator', client.drills.whatIf(question));
-  const ok = answers.every(({ figures }) => figures !== null);
-  if (!ok) process.exitCode = 1;
-  const problems = answers.flatMap(({ title, problem }) => (problem === null ? [] : `${title}: ${problem}`));
-  return {
-    result: { ok, seed: question.seed, answers, limits },
-    lines: paragraphs([table(answerHead, answers.map(answerRow)), [...problems, ...limits]]),
-  };
+/** Throws UsageError, and FailureError `notImitated`. */
+async function imitate(client: EngineClient, id: string) {
+  const { incident, cluster, period } = await findIncident(client, id);
+  const impossible = (...reasons: string[]) =>
+    new FailureError({
+      kind: 'notImitated',
+      message: [`No drill can imitate incident ${id}.`, ...reasons].join(' '),
+      nextStep: `Write one by hand. For an example: ${asCalled('synod drill show leader-alone')}`,
+    });
+  if (cluster === undefined) throw impossible('It belongs to no cluster of the fleet, so there are no recordings.');
+  if (!period) throw impossible('There are no faults for certificates and backups.');
+  const imitation = await client.drills.imitate({
+    period: { ...period, timeZone: timeZone() },
+    incidentId: incident.incidentId,
+  });
+  if (imitation.text === null) throw impossible(imitation.sentence, ...caveatsOf(imitation));
+  return { ...imitation, text: imitation.text, clusterId: cluster.clusterId, cluster: cluster.name };
+}
+
+function writeDrill(out: string, text: string, replace: boolean): void {
+  try {
+    writeFileSync(localPath(out), text, { flag: replace ? 'w' : 'wx' });
+  } catch (error) {
+    const exists = (error as NodeJS.ErrnoException).code === 'EEXIST';
+    throw new UsageError(
+      exists
+        ? `${out} already exists. Choose another name, or add --replace`
+        : `cannot write ${out}: ${failureOf(error).message}`,
+    );
+  }
 }

@@ -1,6 +1,9 @@
 import { expect, it } from 'vitest';
-import { describeFault, faultKinds, faultSettings } from '../../cluster-node/contract/fault-kinds.ts';
-import { checkOrder, wordOf } from './fault-order.ts';
+import { describeFault, faultKinds, faultSettings } from '../../../cluster-node/contract/fault-kinds.ts';
+import type { FaultView } from '../../contract/model.ts';
+import { formatTime } from '../../contract/times.ts';
+import { rendered } from '../lines.ts';
+import { checkOrder, faultTable, wordOf } from './fault.ts';
 
 const linkOptions = { partition: 'mute', isolate: 'node-1', cut: 'node-1|node-2', link: ['node-1->node-2'] };
 const options = { ...linkOptions, ...Object.fromEntries(Object.keys(faultSettings).map((name) => [name, 0])) };
@@ -13,4 +16,15 @@ it.each(faultKinds)('refuses each option that %s would not use', (kind) => {
   expect(() => checkOrder({ ...order, ...Object.fromEntries(given.filter(([name]) => used.has(name))) })).not.toThrow();
   for (const [name, value] of given.filter(([name]) => !used.has(name)))
     expect(() => checkOrder({ ...order, [name]: value })).toThrow(`--${name} does not apply to ${wordOf(kind)}`);
+});
+
+it('gives the end of a healed fault, and the deadline only of one that holds', () => {
+  const fault = { faultId: 'f-1', title: 'node-1 (kill)', injectedAtUnixMs: 0, healsAtUnixMs: 60_000 } as FaultView;
+  const lines = rendered(
+    faultTable([
+      { ...fault, state: 'active', endedAtUnixMs: null },
+      { ...fault, state: 'healed', endedAtUnixMs: 5000 },
+    ]),
+  );
+  expect(lines.slice(1).map((line) => line.slice(-19))).toEqual([formatTime(60_000), formatTime(5000)]);
 });

@@ -1,0 +1,159 @@
+/**
+ * The frame of every command. Its arguments and options are data, and the types of what `run` is given are inferred
+ * from them: `<key>` is `given.key`, and `--as-known-by <node>` is `given.asKnownBy`.
+ */
+import { Argument, type Command, Option } from 'commander';
+import type { EngineClient } from '../serve/engine-socket.ts';
+import {
+  type GlobalOptions,
+  note,
+  OnlyShown,
+  planExitCodes,
+  withEngine,
+  withEngineAnew,
+  withEngineToRead,
+} from './context.ts';
+import type { ReadingClient } from './reading-client.ts';
+
+/** An argument or option. Where its help says all, that text stands in its place. */
+interface Input {
+  readonly about: string;
+  /** `before`: the result of the last use of a repeated option. Throws InvalidArgumentError. */
+  readonly parse?: (text: string, before: never) => unknown;
+  readonly choices?: readonly string[];
+  readonly default?: unknown;
+  /** The default as the help shows it. */
+  readonly defaultText?: string;
+  readonly isRequired?: true;
+  readonly isHidden?: boolean;
+  /** Other options, by their names in `given`. */
+  readonly conflicts?: readonly string[];
+}
+type Inputs = Readonly<Record<string, string | Input>>;
+
+type ValueOf<I> = I extends { parse: (...all: never[]) => infer T }
+  ? T
+  : I extends { choices: readonly (infer T)[] }
+    ? T
+    : string;
+type Always = { isRequired: true } | { default: unknown };
+type CamelCase<S> = S extends `${infer A}-${infer B}` ? `${A}${Capitalize<CamelCase<B>>}` : S & string;
+type NameOf<Flag> = Flag extends `--${infer N} ${string}`
+  ? CamelCase<N>
+  : Flag extends `--${infer N}`
+    ? CamelCase<N>
+    : never;
+
+/** The values of these options. */
+export type Values<O> = {
+  readonly [F in keyof O as O[F] extends Always ? NameOf<F> : never]: ValueOf<O[F]>;
+} & {
+  readonly [F in keyof O as O[F] extends Always ? never : NameOf<F>]?: F extends `${string}>` ? ValueOf<O[F]> : boolean;
+};
+
+/** The values of the arguments in a usage such as "kv put <key> [value]". */
+type Arguments<Usage, A> = Usage extends `${infer First} ${infer Rest}`
+  ? Arguments<First, A> & Arguments<Rest, A>
+  : Usage extends `<${infer N}...>` | `[${infer N}...]`
+    ? Record<N, string[]>
+    : Usage extends `<${infer N}>`
+      ? Record<N, N extends keyof A ? ValueOf<A[N]> : string>
+      : Usage extends `[${infer N}]`
+        ? Partial<Record<N, N extends keyof A ? ValueOf<A[N]> : string>>
+        : unknown;
+
+/** `flags`: the command's own options that were typed, such as "--yes". */
+export type Given<O> = Values<O> & GlobalOptions & { readonly flags: readonly string[] };
+
+/** The engine's client, by what happens if the state folder is missing. */
+interface Clients {
+  /** The command is refused. */
+  existing: EngineClient;
+  /** The folder is created, for what may be the first command of a fleet. */
+  anew: EngineClient;
+  /** An empty folder is read and thrown away. */
+  reading: ReadingClient;
+  /** The command needs no engine, or opens it itself. */
+  none: undefined;
+}
+
+/** Adds itself to the program. */
+type Entry = (program: Command) => void;
+
+export function command<
+  Usage extends string,
+  const A extends Inputs = {},
+  const O extends Inputs = {},
+  E extends keyof Clients = 'existing',
+  Prepared = undefined,
+>(
+  usage: Usage,
+  spec: {
+    readonly about: string;
+    readonly args?: A;
+    readonly options?: O;
+    /** Ends the help. */
+    readonly notes?: string;
+    readonly engine?: E;
+    /** Checks and reads input before the engine starts. */
+    readonly prepare?: (given: Arguments<Usage, A> & Given<O>) => Prepared | Promise<Prepared>;
+    readonly run: (given: Arguments<Usage, A> & Given<O>, client: Clients[E], prepared: Prepared) => unknown;
+  },
+): Entry {
+  return (program) => {
+    const [path = '', ...args] = usage.split(/ (?=[<[])/);
+    const added = group(path, spec.about, spec.notes)(program);
+    for (const one of args.map((text) => new Argument(text)))
+      added.addArgument(described(one, spec.args?.[one.name()]));
+    for (const [flags, input] of Object.entries<Inputs[string]>(spec.options ?? {}))
+      added.addOption(described(new Option(flags), input));
+    added.action(async () => {
+      const given = givenTo(added) as Arguments<Usage, A> & Given<O>;
+      const prepared = (await spec.prepare?.(given)) as Prepared;
+      const run = async (client?: ReadingClient) => void (await spec.run(given, client as Clients[E], prepared));
+      const engines = { existing: withEngine, anew: withEngineAnew, reading: withEngineToRead, none: () => run() };
+      await engines[spec.engine ?? 'existing'](given, run).catch((error: unknown) => {
+        if (!(error instanceof OnlyShown)) throw error;
+        note(error.message);
+        process.exitCode = planExitCodes.pending;
+      });
+    });
+  };
+}
+
+/** A word that further commands follow, such as "auth user". It must be added before them. */
+export function group(path: string, about: string, notes?: string) {
+  return (program: Command): Command => {
+    const added = path.split(' ').reduce((above, word) => subcommand(above, word) ?? above.command(word), program);
+    if (notes !== undefined) added.addHelpText('after', `\n${notes.trim()}`);
+    return added.description(about);
+  };
+}
+
+export const subcommand = ({ commands }: Command, word: string) => commands.find((one) => one.name() === word);
+
+function described<T extends Argument | Option>(one: T, given: string | Input = ''): T {
+  const input: Input = typeof given === 'string' ? { about: given } : given;
+  one.description = input.about;
+  if (input.parse) one.argParser(input.parse as (text: string, before: unknown) => unknown);
+  if (input.choices) one.choices(input.choices);
+  if (input.default !== undefined) one.default(input.default, input.defaultText);
+  const { isRequired = false, isHidden = false, conflicts = [] } = input;
+  if (one instanceof Option)
+    one
+      .makeOptionMandatory(isRequired)
+      .hideHelp(isHidden)
+      .conflicts([...conflicts]);
+  return one;
+}
+
+/** An argument counts before an option of the same name. */
+function givenTo(called: Command): object {
+  const args = called.registeredArguments.map((one, at) => [one.name(), called.processedArgs[at]]);
+  const typed = called.options.filter((one) => called.getOptionValueSource(one.attributeName()) === 'cli');
+  return {
+    ...called.optsWithGlobals(),
+    ...Object.fromEntries(args.filter(([, value]) => value !== undefined)),
+    flags: typed.map(({ long }) => long),
+  };
+}

@@ -1,0 +1,280 @@
+/** Who signs a cluster's certificates, how they are replaced, and which clients' certificates it admits. */
+import { open, rm } from 'node:fs/promises';
+import { type ClusterTrust, type KeptCa, keyTypes, type TrustChange } from '../../contract/cas.ts';
+import { consentToRestarts } from '../../contract/consent.ts';
+import type { ClusterView } from '../../contract/model.ts';
+import { type Columns, certificateColumns, utcDay } from '../../contract/tables.ts';
+import type { EngineClient } from '../../serve/engine-socket.ts';
+import { commandLine } from '../again.ts';
+import { command, type Given, group, type Values } from '../command.ts';
+import { agree, agreeToPreview, agreeToRestarts, refuseOtherName } from '../consent.ts';
+import { failureIn, printResult, refuseEarlierEngine, UsageError } from '../context.ts';
+import { parseName, storedCluster } from '../find.ts';
+import { finish } from '../follow.ts';
+import { type Lines, paragraphs } from '../lines.ts';
+import { localPath } from '../local-path.ts';
+import { observedCluster } from '../observed.ts';
+import { clusterOption, consentOptions, outOption, passphraseOption, whyOption } from '../options.ts';
+import { table } from '../table.ts';
+import { isAtTerminal } from '../terminal.ts';
+import { readCertificateFile, readCertificateFiles, secretFromStdin } from '../text-input.ts';
+import { previewedOptions } from './data.ts';
+
+const rotateOptions = {
+  '--clients': "also replace clients' certificates that have more than 30 days left",
+  '--authority': 'replace the CA too; its old certificates are refused afterwards',
+  '--hold': 'with --authority: stop while both CAs are trusted, so that clients can move',
+  '--finish': { about: 'stop trusting the old CA, after clients have moved', conflicts: ['hold'] },
+  '--ca <name>': 'let this intermediate sign the certificates that clients see',
+  '--own-ca': { about: "let the cluster's own CA sign them", conflicts: ['ca'] },
+  ...consentOptions('cluster'),
+  ...whyOption,
+};
+
+export const certificateCommands = [
+  command('cluster rotate-certificates <cluster>', {
+    about: "renew the nodes' certificates and keys, or replace their CA",
+    options: rotateOptions,
+    notes: `
+Needs no quorum, works after expiry, and skips hosts that do not answer. Only nodes too old
+to reload certificates are restarted. After an interruption, run it again.
+
+An expired CA is replaced. If the CA key is lost, --authority holds as with --hold.
+--own-ca, and --ca under another root, need --authority, because clients must move.`,
+    prepare({ hold, authority }) {
+      if (hold && !authority) throw new UsageError('--hold can only be used with --authority');
+    },
+    async run(given, client) {
+      refuseEarlierEngine(client, { '--ca': given.ca, '--own-ca': given.ownCa });
+      const cluster = await storedCluster(client, given.cluster);
+      const isLost = given.authority === true && cluster.keys?.authorityKey === 'missing';
+      await agreeToRotation(client, given, { cluster, isLost });
+      const started = client.clusters.rotateCertificates({
+        clusterId: cluster.clusterId,
+        authority: given.authority ?? false,
+        hold: given.hold ?? false,
+        finish: given.finish ?? false,
+        clients: given.clients ?? false,
+        ca: given.ownCa ? null : given.ca,
+        ...(isLost && { confirmName: cluster.name }),
+        consent: consentToRestarts(cluster),
+        why: given.why ?? null,
+      });
+      await finish(given, client, started);
+    },
+  }),
+  command('auth certificates', {
+    about: "list the cluster's certificates on this computer",
+    options: clusterOption,
+    async run(given, client) {
+      const { clusterId } = await storedCluster(client, given.cluster);
+      const certificates = await client.access.certificates({ clusterId });
+      printResult(given, { certificates }, () => table(certificates, certificateColumns) ?? 'No certificates.');
+    },
+  }),
+  command('auth trust', {
+    about: 'show the intermediate, the client CAs, and issued and revoked certificates',
+    options: clusterOption,
+    async run(given, client) {
+      const { clusterId } = await storedCluster(client, given.cluster);
+      const trust = await client.cas.ofCluster({ clusterId });
+      printResult(given, trust, () => describeTrust(trust));
+    },
+  }),
+  command('auth revoke', {
+    about: 'refuse one client certificate, and close its connections',
+    options: {
+      '--user <name>': { about: 'the one of this user, or of "operator"', conflicts: ['file'] },
+      '--serial <hex>': { about: 'the one with this number, from "auth trust"', conflicts: ['user'] },
+      '--file <file>': { about: 'the one in this file', conflicts: ['serial'] },
+      ...previewedOptions,
+    },
+    run: ({ file, serial, user, ...given }, client) =>
+      changeTrust(given, client, async (clusterId) => {
+        if (file !== undefined) return { kind: 'revokeFile', file: await readCertificateFile(file) };
+        if (serial !== undefined) return { kind: 'revokeSerial', serial };
+        if (user === undefined) throw new UsageError('name the certificate with --user, --serial or --file');
+        return { kind: 'revokeSerial', serial: onlySerialOf(user, await client.cas.ofCluster({ clusterId })) };
+      }),
+  }),
+  group('auth client-ca', 'trust further CAs, for clients only'),
+  command('auth client-ca add <files...>', {
+    about: 'admit the clients of a CA; of a chain, only the lowest is trusted',
+    options: previewedOptions,
+    run: (given, client) =>
+      changeTrust(given, client, async () => ({ kind: 'clientCaAdd', files: await readCertificateFiles(given.files) })),
+  }),
+  command('auth client-ca remove <fingerprint>', {
+    about: 'refuse the clients of a CA, and close their connections',
+    args: { fingerprint: 'or its beginning, from "auth trust"' },
+    options: previewedOptions,
+    run: ({ fingerprint, ...given }, client) =>
+      changeTrust(given, client, () => ({ kind: 'clientCaRemove', fingerprint })),
+  }),
+  group('ca', "the company's intermediates, under which clusters can be created"),
+  command('ca import <name> <files...>', {
+    about: 'keep an intermediate, or the answer to a request, under this name',
+    options: passphraseOption,
+    notes: `
+The files hold the certificates up to the root, and the key unless "ca request" made it:
+PEM, DER, PKCS #7 (.p7b) or Vault's JSON. The key is kept in the state folder, unencrypted.`,
+    engine: 'anew',
+    prepare: async (given) => ({
+      name: parseName(given.name),
+      files: await readCertificateFiles(given.files),
+      passphrase: given.passphraseStdin ? await readPassphrase() : null,
+    }),
+    async run(given, client, order) {
+      const ca = await client.cas.add(order).catch(async (error: unknown) => {
+        if (order.passphrase !== null || failureIn(error).kind !== 'wrongPassphrase') throw error;
+        if (!isAtTerminal()) throw new UsageError('the key is encrypted; use --passphrase-stdin');
+        return client.cas.add({ ...order, passphrase: await readPassphrase() });
+      });
+      printResult(given, { ca }, () => [
+        table([ca], caColumns) ?? [],
+        `To create a cluster under it: ${commandLine(['cluster', 'create', 'NAME', '--hosts', 'HOSTS', '--ca', ca.name])}`,
+        `For a cluster that exists: ${commandLine(['cluster', 'rotate-certificates', 'NAME', '--ca', ca.name])}`,
+      ]);
+    },
+  }),
+  command('ca request <name>', {
+    about: "make a key that stays here, and a request for the company's CA to sign",
+    options: {
+      ...outOption,
+      '--subject <name>': 'such as "O=Example, CN=Orders CA" (default: "CN=Synod NAME")',
+      '--key-type <type>': { about: 'P-256, or RSA with 3072 bits', choices: keyTypes, default: 'ec' },
+    },
+    engine: 'anew',
+    prepare: (given) => parseName(given.name),
+    async run({ out, subject = null, keyType, ...given }, client, name) {
+      await writeNew(out, async () => (await client.cas.request({ name, subject, keyType })).request);
+      printResult(given, { name, path: localPath(out) }, () => [
+        `Have ${out} signed as a subordinate CA.`,
+        `Then import the answer with all certificates up to the root: ${commandLine(['ca', 'import', name, 'FILES'])}`,
+      ]);
+    },
+  }),
+  command('ca list', {
+    about: 'list intermediates and unanswered requests',
+    engine: 'reading',
+    async run(given, client) {
+      const cas = await client.cas.list();
+      printResult(given, { cas }, () => table(cas, caColumns) ?? 'No intermediates.');
+    },
+  }),
+  command('ca remove <name>', {
+    about: 'delete an intermediate with its key; its clusters keep their copy',
+    options: consentOptions('name'),
+    prepare: (given) => parseName(given.name),
+    async run(given, client, name) {
+      if ((await client.cas.list()).some((one) => one.name === name)) {
+        refuseOtherName(given, name);
+        await agree(given, { what: `This deletes the key of the intermediate ${name}.`, names: [name] });
+      }
+      await client.cas.remove({ name });
+      printResult(given, { name }, () => `${name} was removed.`);
+    },
+  }),
+];
+
+const readPassphrase = () => secretFromStdin('--passphrase-stdin', 'Passphrase of the key: ');
+
+async function agreeToRotation(
+  client: EngineClient,
+  given: Values<typeof rotateOptions>,
+  { cluster, isLost }: { cluster: ClusterView; isLost: boolean },
+): Promise<void> {
+  const { name, clusterId, nodes, keys } = cluster;
+  refuseOtherName(given, name);
+  const refused = 'Clients that still have files of the old CA are refused afterwards.';
+  if (isLost) {
+    const clients = given.finish ? refused : 'Clients keep working with the files that they have.';
+    const what = `The CA key of ${name} is not on this console. This puts a new CA in place, and other consoles must take the cluster over again. ${clients}`;
+    return agree(given, { what, names: [name] });
+  }
+  if (given.finish && keys?.replacement) return agree(given, { what: refused });
+  if (keys?.replacement === 'paused' && !given.hold)
+    return agree(given, { what: `This ends the pause of ${name}'s new CA. ${refused}`, way: 'warning' });
+  if (given.yes || nodes.length > 2) return;
+  const observed = await observedCluster(client, clusterId);
+  if (observed.nodes.some(({ sample }) => sample !== null && sample.certificates === undefined))
+    await agreeToRestarts(given, observed);
+}
+
+async function changeTrust(
+  given: Given<typeof previewedOptions>,
+  client: EngineClient,
+  changeOf: (clusterId: string) => TrustChange | Promise<TrustChange>,
+): Promise<void> {
+  const { clusterId } = await storedCluster(client, given.cluster);
+  const change = await changeOf(clusterId);
+  await agreeToPreview(given, await client.cas.preview({ clusterId, change }));
+  await finish(given, client, client.cas.change({ clusterId, change, why: given.why ?? null }));
+}
+
+function onlySerialOf(user: string, { issued }: ClusterTrust): string {
+  const own = issued.filter(({ name }) => name === user);
+  const [one, ...others] = own;
+  if (one === undefined)
+    throw new UsageError(`this console knows no valid certificate of ${user}. Name it with --file or --serial`);
+  if (others.length === 0) return one.serial;
+  throw new UsageError(
+    `${user} has ${own.length} valid certificates. Name one:`,
+    own.map(
+      ({ serial, untilUnixMs, isLatest }) =>
+        `--serial ${serial} (until ${utcDay(untilUnixMs)}${isLatest ? ', the latest' : ''})`,
+    ),
+  );
+}
+
+/** "SHA256:" and sixteen digits. */
+const SHOWN_FINGERPRINT = 23;
+
+function describeTrust({ ca, clientCas, issued, revoked }: ClusterTrust): Lines {
+  return paragraphs([
+    ca === null
+      ? "The cluster's own CA signs the certificates that nodes show to clients."
+      : [
+          `The intermediate ${ca.subject}${ca.name === null ? '' : ` (${ca.name})`} signs the certificates that nodes show to clients, until ${utcDay(ca.untilUnixMs)}.`,
+          `Its root is ${ca.root}.${ca.hasKey ? '' : ' Its key is not on this console.'}`,
+        ],
+    table(clientCas, {
+      'client CA': (one) => one.subject,
+      until: (one) => utcDay(one.untilUnixMs),
+      fingerprint: (one) => one.fingerprint.slice(0, SHOWN_FINGERPRINT),
+    }) ?? 'No further CAs for clients.',
+    table(issued, {
+      'issued for': (one) => one.name,
+      until: (one) => utcDay(one.untilUnixMs),
+      serial: (one) => one.serial,
+      files: (one) => (one.isLatest ? 'here' : 'replaced'),
+    }) ?? 'This console has issued no valid certificates.',
+    table(revoked, {
+      revoked: (one) => one.name ?? null,
+      on: (one) => utcDay(one.atUnixMs),
+      serial: (one) => one.serial,
+    }) ?? 'Nothing is revoked.',
+  ]);
+}
+
+/** The file is created first, so that a wrong path makes no key. */
+async function writeNew(name: string, make: () => Promise<string>): Promise<void> {
+  const file = await open(localPath(name), 'wx').catch((error: unknown) => {
+    throw new UsageError(`cannot write ${name}: ${(error as Error).message}`);
+  });
+  try {
+    await file.writeFile(await make());
+  } catch (error) {
+    await rm(localPath(name), { force: true });
+    throw error;
+  } finally {
+    await file.close();
+  }
+}
+
+const caColumns: Columns<KeptCa> = {
+  name: (one) => one.name,
+  subject: ({ signed }) => signed?.subject ?? 'waits for its certificate',
+  root: ({ signed }) => signed?.root ?? '',
+  until: ({ signed }) => (signed === null ? '' : utcDay(signed.untilUnixMs)),
+};

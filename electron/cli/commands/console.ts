@@ -1,0 +1,84 @@
+/** What runs on this computer: the console, the demo and the lab. */
+import { dirname } from 'node:path';
+import type { EngineClient } from '../../serve/engine-socket.ts';
+import { command, group } from '../command.ts';
+import { agree, refuseOtherName } from '../consent.ts';
+import { type GlobalOptions, printResult, UsageError } from '../context.ts';
+import { follow } from '../follow.ts';
+import { wholeNumber, yesOption } from '../options.ts';
+import { table } from '../table.ts';
+
+export const consoleCommands = [
+  command('demo', {
+    about: 'start a temporary cluster on this computer, and open the console',
+    options: {
+      '--nodes <n>': { about: 'number of hosts and nodes', parse: wholeNumber(1, 9), default: 3 },
+      '--headless': "print the console's address instead of opening a window",
+      '--once': 'test failover, kill and partition, check every write, then remove everything',
+      '--json': 'print one JSON object on stdout',
+    },
+    engine: 'none',
+    async run(given) {
+      if (given.once && given.nodes < 3)
+        throw new UsageError('--once needs at least 3 nodes: with fewer, every failure stops writes');
+      await (await import('../demo/run.ts')).demo(given);
+    },
+  }),
+  command('serve', {
+    about: 'run the console and print its address, for a browser on this computer',
+    options: {
+      '--port <port>': { about: 'port on 127.0.0.1; 0 selects a free one', parse: wholeNumber(0, 65535), default: 0 },
+    },
+    engine: 'none',
+    run: async (given) => (await import('../console.ts')).serveUntilInterrupted(given, given.port),
+  }),
+  command('start', {
+    about: 'open the console',
+    options: { '--browser': 'in a browser window instead of the desktop application' },
+    engine: 'none',
+    run: async (given) => (await import('../console.ts')).openConsole(given, { inBrowser: given.browser }),
+  }),
+  group('lab', 'manage SSH hosts on this computer, to try things out'),
+  command('lab up', {
+    about: 'start the hosts and add them to the fleet',
+    options: { '--hosts <n>': { about: 'number of hosts', parse: wholeNumber(1, 9), default: 3 } },
+    engine: 'anew',
+    async run(given, client) {
+      const { length } = (await client.lab.status()).hosts;
+      if (length > given.hosts && given.flags.includes('--hosts'))
+        throw new UsageError(`the lab has ${length} hosts, and can only grow. To remove it first: synod lab down`);
+      await follow(client, (await client.lab.up({ hosts: given.hosts })).operationId);
+      await printLab(given, client);
+    },
+  }),
+  command('lab status', { about: 'show the hosts and leftover files', engine: 'anew', run: printLab }),
+  command('lab down', {
+    about: 'delete the hosts with all nodes and data',
+    options: { ...yesOption, '--confirm <word>': 'like --yes, but only if this is "lab"' },
+    engine: 'anew',
+    prepare: (given) => refuseOtherName(given, 'lab'),
+    async run(given, client) {
+      const before = await client.lab.status();
+      if (before.hosts.length === 0 && before.residue.length === 0)
+        return printResult(given, { residue: [] }, () => 'There is no lab on this computer.');
+      await agree(given, { what: 'This deletes the lab hosts with all nodes and data.' });
+      const operation = await follow(client, (await client.lab.down({ confirm: 'lab' })).operationId);
+      const { residue } = await client.lab.status();
+      printResult(given, { ok: residue.length === 0, residue }, () => operation.outcome ?? 'The lab was removed.');
+    },
+  }),
+];
+
+async function printLab(given: GlobalOptions, client: EngineClient): Promise<void> {
+  const status = await client.lab.status();
+  const { hosts, residue } = status;
+  printResult(given, status, () => [
+    table(hosts, {
+      host: (one) => one.name,
+      address: (one) => `${one.address}:${one.port}`,
+      state: (one) => (one.running ? 'running' : 'stopped'),
+    }) ?? ['No lab on this computer.', residue.map((left) => `leftover: ${left}`)],
+    // Not in the table, because paths are too long.
+    ...new Set(hosts.map(({ home }) => `Home folders: ${dirname(home)}`)),
+  ]);
+}

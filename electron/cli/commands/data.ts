@@ -1,0 +1,78 @@
+/** What the commands for keys, leases, users and roles have in common. */
+import { keyBytes } from '../../contract/key-text.ts';
+import type { EngineClient } from '../../serve/engine-socket.ts';
+import { again } from '../again.ts';
+import type { Values } from '../command.ts';
+import { CommandFailure, failureIn, UsageError } from '../context.ts';
+import { findNode, storedCluster } from '../find.ts';
+import { observedCluster } from '../observed.ts';
+import { clusterOption, whyOption, yesOption } from '../options.ts';
+import { waysOut } from '../stopped.ts';
+
+export const knownByOption = {
+  '--as-known-by <node>': 'read from this node only; needs no majority, but the last changes may be missing',
+};
+export const readNowOptions = { ...clusterOption, ...knownByOption };
+export const readOptions = {
+  ...readNowOptions,
+  '--revision <number>': 'read at an earlier revision, unless it is compacted',
+};
+/** For a change that is shown first. */
+export const previewedOptions = { ...clusterOption, ...yesOption, ...whyOption };
+
+export type Where = Awaited<ReturnType<typeof whereOf>>;
+
+/** The cluster, node and revision that the options name. */
+export async function whereOf(client: EngineClient, given: Values<typeof readOptions>) {
+  const cluster = await storedCluster(client, given.cluster);
+  const asKnownBy = given.asKnownBy === undefined ? null : findNode(cluster, given.asKnownBy).nodeId;
+  return { clusterId: cluster.clusterId, asKnownBy, revision: parseRevision(given.revision) };
+}
+
+export function parseKey(text: string): string {
+  if (keyBytes(text) !== null) return text;
+  throw new UsageError(
+    String.raw`the key "${text}" is not valid: write a backslash as \\ and a byte as \x with two hex digits`,
+  );
+}
+
+export function parseRevision(text: string | undefined): number | null {
+  if (text === undefined) return null;
+  if (/^[1-9]\d{0,14}$/.test(text)) return Number(text);
+  throw new UsageError(`"${text}" is not a revision. "synod kv get" prints the number`);
+}
+
+/** `read` for a command that has --as-known-by, otherwise `answered`. */
+export type Asking = <T>(client: EngineClient, clusterId: string, ask: () => Promise<T>) => Promise<T>;
+
+/** If the cluster does not answer because of stopped nodes or faults, the failure includes the commands that help. */
+export async function answered<T>(client: EngineClient, clusterId: string, ask: () => Promise<T>): Promise<T> {
+  try {
+    return await ask();
+  } catch (error) {
+    const failure = failureIn(error);
+    if (failure.kind !== 'noAnswer' && failure.kind !== 'changeUnknown') throw error;
+    const ways = waysOut(await observedCluster(client, clusterId));
+    const nextStep = [...ways.map((way) => way.charAt(0).toUpperCase() + way.slice(1)), failure.nextStep].join('\n');
+    throw new CommandFailure({ ...failure, nextStep });
+  }
+}
+
+/** If the cluster does not answer, the failure includes the command that reads from a single node. */
+export async function read<T>(client: EngineClient, clusterId: string, ask: () => Promise<T>): Promise<T> {
+  try {
+    return await answered(client, clusterId, ask);
+  } catch (error) {
+    const failure = failureIn(error);
+    const nodes = (await client.fleet.get()).clusters.find((one) => one.clusterId === clusterId)?.nodes ?? [];
+    const alone = (nodes.find(({ sample }) => sample !== null) ?? nodes[0])?.name;
+    if (failure.kind !== 'noAnswer' || alone === undefined) throw error;
+    const nextStep = `${failure.nextStep} To read from a single node, whose data may be old: ${again({ '--as-known-by': alone })}`;
+    throw new CommandFailure({ ...failure, nextStep });
+  }
+}
+
+export function noSuchKey(key: string, source: string): CommandFailure {
+  const nextStep = 'For a list of keys: synod kv list';
+  return new CommandFailure({ kind: 'notFound', message: `There is no key ${key}, ${source}.`, nextStep });
+}

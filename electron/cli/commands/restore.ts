@@ -1,0 +1,182 @@
+/** Gives a cluster other data: from a backup, from what was set aside, or from the disks that are left. */
+import { formatBytes, listed } from '../../../cluster-node/contract/wording.ts';
+import { revisionBumpSchema, USUAL_REVISION_BUMP } from '../../contract/backup.ts';
+import type { RecoveryPreview } from '../../contract/recovery.ts';
+import type { RestoreSource, SetAside } from '../../contract/restore.ts';
+import { recoveredColumns } from '../../contract/tables.ts';
+import type { EngineClient } from '../../serve/engine-socket.ts';
+import { commandLine } from '../again.ts';
+import { locationOf, openBackup, sourceOptions } from '../backup-source.ts';
+import { newCluster, newClusterOptions, refuseDifferences, refuseIgnoredCas } from '../cluster-options.ts';
+import { command, type Given, type Values } from '../command.ts';
+import { agree, agreeToPreview, isAgreed, refuseOtherName } from '../consent.ts';
+import { note, printResult, UsageError } from '../context.ts';
+import { findNodeOrFormer, parseName, storedCluster } from '../find.ts';
+import { finish, follow, printOutcome, waitingFor } from '../follow.ts';
+import { indented, type Lines } from '../lines.ts';
+import { commaList, consentOptions, whyOption } from '../options.ts';
+import { print } from '../output.ts';
+import { table } from '../table.ts';
+import { describeContent, generationOption } from './backup.ts';
+
+const inPlaceOptions = { ...consentOptions('name'), ...whyOption };
+const intoOptions = { '--into <cluster>': 'replace the data of this cluster', ...inPlaceOptions };
+const asNewOptions = { '--name <name>': 'name of a new cluster', ...newClusterOptions };
+const restoreOptions = {
+  ...intoOptions,
+  ...asNewOptions,
+  '--bump-revision <number>': { about: 'raise the revision by this amount', default: String(USUAL_REVISION_BUMP) },
+  ...sourceOptions,
+};
+
+export const restoreCommands = [
+  command('cluster restore <file>', {
+    about: 'restore a backup into a cluster, or as a new one',
+    args: { file: 'from "cluster backup" or "etcdctl snapshot save", or a name or location from "backup list"' },
+    options: restoreOptions,
+    notes: `
+Checks the file, then restores keys, leases, users and roles. The revision is raised and
+the history compacted, so that clients read again. After an interruption, run it again.
+
+--into keeps hosts, ports, certificates and settings, and sets the present data aside for
+"cluster undo-restore". It asks first; exit code 2: only shown.
+
+--name and --hosts create a cluster with a new id and certificates. There, --bump-revision 0
+keeps revision and history, and "cluster create" continues without the file.`,
+    prepare(given) {
+      refuseMixed(given);
+      return { revisionBump: parseBump(given), name: given.into ?? parseName(given.name ?? '') };
+    },
+    async run({ file, ...given }, client, { revisionBump, name }) {
+      if (given.into !== undefined) {
+        const source = { kind: 'backup', path: await openBackup(client, file, given), name: locationOf(file) } as const;
+        return restoreInPlace({ ...given, cluster: name }, client, { source, revisionBump });
+      }
+      refuseIgnoredCas(client, given);
+      const fleet = await client.fleet.get();
+      const request = await newCluster(fleet, name, given);
+      const unfinished = fleet.clusters.find((one) => one.name === name && one.lifecycle === 'incomplete');
+      if (unfinished) refuseDifferences(fleet, unfinished, given);
+      const order = { ...request, path: await openBackup(client, file, given), revisionBump };
+      const { clusterId, manifest, operationId } = await waitingFor(`reading ${file}`, client.backups.restore(order));
+      note(describeContent(manifest));
+      if (revisionBump > 0)
+        note(`${name} begins at revision ${manifest.revision + revisionBump}; earlier ones are compacted.`);
+      const goOn = commandLine(['cluster', 'create', name, '--hosts', given.hosts ?? '']);
+      printOutcome(given, await follow(client, operationId, goOn), { clusterId, manifest });
+    },
+  }),
+  command('cluster undo-restore <cluster>', {
+    about: 'go back to the data from before a restore in place or a recovery',
+    options: { ...generationOption, ...inPlaceOptions },
+    notes: 'Raises the revision again, and sets the present data aside. Exit code 2: only shown.',
+    run: ({ generation = null, ...given }, client) =>
+      restoreInPlace(given, client, { source: { kind: 'setAside', generation } }),
+  }),
+  command('cluster set-aside <cluster>', {
+    about: 'list the data that restores and recoveries have set aside',
+    options: { '--delete': "delete the members' copies for good", ...inPlaceOptions },
+    prepare(given) {
+      if (!given.delete && given.flags.length > 0) throw new UsageError('--yes, --confirm and --why need --delete');
+    },
+    async run(given, client) {
+      const { clusterId, name } = await storedCluster(client, given.cluster);
+      refuseOtherName(given, name);
+      const setAside = await waitingFor('asking the hosts', client.restores.setAside({ clusterId }));
+      if (!given.delete) return printResult(given, setAside, () => describeSetAside(setAside, name));
+      const generations = setAside.generations.map(({ generation }) => generation);
+      const which = generations.length === 0 ? '' : ` (generation ${listed(generations)})`;
+      const what = `This deletes the data that was set aside in ${name}${which}. You cannot go back to it afterwards.`;
+      await agree(given, { what, names: [name] });
+      const order = { clusterId, generations, confirmName: name, why: given.why ?? null };
+      await finish(given, client, client.restores.deleteSetAside(order));
+    },
+  }),
+  command('cluster recover <cluster>', {
+    about: 'serve again after a majority of the nodes is lost for good',
+    options: {
+      '--without <nodes>': commaList('leave out these nodes; their disks are used unless logs differ'),
+      '--accept-loss': 'go on even if no present data is left, or if what only a running node has cannot be saved',
+      ...inPlaceOptions,
+    },
+    notes: `
+Reads every disk that is left, and shows what may be lost. The nodes whose hosts answer
+then serve with the same endpoints and certificates; their old data is set aside. The others
+are refused from then on. It stops if a lost host answers before the nodes have served.
+After an interruption, run it again, or "cluster abandon". Exit code 2: only shown.`,
+    async run(given, client) {
+      const cluster = await storedCluster(client, given.cluster);
+      const { clusterId, name } = cluster;
+      refuseOtherName(given, name);
+      const without = (given.without?.split(',') ?? []).map((node) => findNodeOrFormer(cluster, node).nodeId);
+      const preview = await waitingFor('reading the disks', client.recoveries.preview({ clusterId, without }));
+      if (preview.refusals.length === 0 && (isAgreed(given) || !given.json))
+        print(describeLoss(preview), isAgreed(given) ? 'stderr' : 'stdout');
+      const what = `This gives up the other nodes of ${name}, and what only they have.`;
+      await agreeToPreview(given, preview, { what, names: [name], refusalsAdvise: true });
+      const started = client.recoveries.run({
+        clusterId,
+        without,
+        survivors: preview.nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId),
+        confirmName: name,
+        consent: preview.consent,
+        // Who has typed the name has read the warning.
+        acceptLoss: given.acceptLoss === true || (preview.losesAll && !isAgreed(given)),
+        why: given.why ?? null,
+      });
+      await finish(given, client, started, { clusterId, preview });
+    },
+  }),
+];
+
+/** Throws UsageError unless the options describe either a restore in place or a new cluster. */
+function refuseMixed({ into, name, hosts, flags }: Given<typeof restoreOptions>): void {
+  const foreign = new Set(Object.keys(into ? asNewOptions : intoOptions).map((one) => one.split(' ')[0]));
+  const stray = flags.find((flag) => foreign.has(flag));
+  if (stray && into) throw new UsageError(`${stray} describes a new cluster, and --into keeps everything but the data`);
+  if (stray) throw new UsageError(`${stray} needs --into`);
+  if (!into && !(name && hosts))
+    throw new UsageError('give --into CLUSTER to restore in place, or both --name and --hosts for a new cluster');
+}
+
+function parseBump({ bumpRevision: text, into }: Values<typeof restoreOptions>): number {
+  const least = into === undefined ? 0 : USUAL_REVISION_BUMP;
+  if (/^\d+$/.test(text) && revisionBumpSchema.min(least).safeParse(Number(text)).success) return Number(text);
+  throw new UsageError(
+    `--bump-revision takes a whole number from ${least} to ${revisionBumpSchema.maxValue}, not "${text}"`,
+  );
+}
+
+async function restoreInPlace(
+  given: Given<typeof inPlaceOptions> & { cluster: string },
+  client: EngineClient,
+  wanted: { source: RestoreSource; revisionBump?: number },
+): Promise<void> {
+  const { clusterId, name } = await storedCluster(client, given.cluster);
+  refuseOtherName(given, name);
+  const preview = await waitingFor('comparing with the cluster', client.restores.preview({ clusterId, ...wanted }));
+  if (isAgreed(given) && preview.refusals.length === 0) note(...preview.facts);
+  const what = `This replaces the data of ${name}.`;
+  await agreeToPreview(given, preview, { more: preview.facts, what, names: [name] });
+  const order = { clusterId, ...wanted, consent: preview.consent, confirmName: name, why: given.why ?? null };
+  await finish(given, client, client.restores.run(order), { clusterId, preview });
+}
+
+function describeSetAside({ generations, unknownOn }: SetAside, cluster: string): string[] {
+  const lines = generations.flatMap(({ generation, untilUnixMs, hasServed, copies }) => [
+    `generation ${generation}${untilUnixMs === null ? '' : `, until ${new Date(untilUnixMs).toISOString()}`}${hasServed ? '' : ' (its restore was interrupted)'}`,
+    ...copies.map(
+      ({ node, host, path, bytes, isFormer }) =>
+        `  ${node} on ${host}${isFormer ? ', a former member' : ''}: ${path}, ${formatBytes(bytes)}`,
+    ),
+  ]);
+  const unknown = unknownOn.length === 0 ? [] : [`Unknown for ${listed(unknownOn)}: no answer.`];
+  const save = ['cluster', 'backup', cluster, '--generation', String(generations[0]?.generation), '--to', 'FILE'];
+  if (lines.length > 0) return [...lines, ...unknown, `To save it as a backup: ${commandLine(save)}`];
+  return unknown.length === 0 ? ['No data is set aside.'] : [...unknown, 'No other host has data set aside.'];
+}
+
+function describeLoss({ nodes, account }: RecoveryPreview): Lines {
+  const entries = (account?.entries ?? []).map(({ label, text, details }) => [`${label}: ${text}`, indented(details)]);
+  return [table(nodes, recoveredColumns) ?? [], '', entries.length === 0 ? [] : [entries, '']];
+}

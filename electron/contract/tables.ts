@@ -1,0 +1,79 @@
+/** Tables as data, and those that window and terminal share. The window may draw a cell in its own way. */
+import { formatBytes } from '../../cluster-node/contract/wording.ts';
+import type { ListedCertificate } from './access.ts';
+import { certificateName, certificateStates } from './access-words.ts';
+import type { Adoption } from './adoption.ts';
+import type { AuditEntry } from './audit.ts';
+import { type DrillOutcome, type Expectation, holdsWord } from './drills.ts';
+import type { KeySize, KeySizes } from './key-search.ts';
+import type { RecoveredNode } from './recovery.ts';
+
+/** null: unknown. */
+export type Cell = string | number | null;
+
+/** Each column's title, and how it reads its cell from a row. */
+export type Columns<Row, Shown = Cell> = Record<string, (row: Row) => Shown>;
+
+export const utcDay = (unixMs: number): string => new Date(unixMs).toISOString().slice(0, 10);
+export const inSeconds = (ms: number): string => `${(ms / 1000).toFixed(3)} s`;
+
+export const auditColumns = {
+  when: (one) => new Date(one.startedAtUnixMs).toISOString(),
+  who: (one) => one.who,
+  what: (one) => one.title,
+  target: (one) => one.cluster ?? one.host ?? '',
+  result: (one) => one.result,
+  commands: (one) => one.commands.length,
+  why: (one) => one.why ?? '',
+} satisfies Columns<AuditEntry>;
+
+export const adoptedColumns = {
+  node: (one) => one.name,
+  address: (one) => one.address,
+  host: (one) => (one.hostId === null ? `${one.host} will be added to the fleet` : one.host),
+  state: (one) => ({ seen: 'found', absent: 'missing', unknown: 'unknown: host not reached' })[one.state],
+} satisfies Columns<Adoption['members'][number]>;
+
+export const recoveredColumns = {
+  node: (one) => one.name,
+  host: (one) => one.host,
+  afterwards: (one) => (one.survives ? 'serves' : 'former member'),
+  disk: (one) => one.found,
+} satisfies Columns<RecoveredNode>;
+
+export const certificateColumns = {
+  certificate: certificateName,
+  until: ({ validity }) => validity && utcDay(validity.untilUnixMs),
+  state: (one) => certificateStates[one.state],
+  file: (one) => one.path,
+} satisfies Columns<ListedCertificate>;
+
+export const expectationColumns: Columns<Expectation> = {
+  expectation: (one) => one.name,
+  wanted: (one) => one.wanted,
+  seen: (one) => one.seen,
+  holds: (one) => holdsWord(one.holds),
+};
+
+export const stepColumns: Columns<DrillOutcome['steps'][number]> = {
+  at: (one) => inSeconds(one.startedAtMs),
+  step: (one) => one.step,
+  outcome: (one) => one.outcome,
+};
+
+/** Only the row of a single folder has a `prefix`. */
+type SizeRow = KeySize & { readonly name: string; readonly prefix?: string };
+
+export function sizeRows({ folders, otherFolders, loose }: KeySizes): SizeRow[] {
+  return [
+    ...folders.map((one) => ({ ...one, name: one.prefix })),
+    { ...otherFolders, name: '(other folders)' },
+    { ...loose, name: '(in no folder)' },
+  ].filter(({ keys }) => keys > 0);
+}
+
+export const sizeColumns = {
+  prefix: (one) => one.name,
+  keys: (one) => one.keys,
+  size: (one) => formatBytes(one.bytes),
+} satisfies Columns<SizeRow>;
