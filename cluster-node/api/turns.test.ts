@@ -88,3 +88,12 @@ test('who has gone is not heard any more', () => {
   pass(10);
   expect(one.heard).toBe(heard);
 });
+
+test('a client that waits for each answer gets no further rest', () => {
+  const turns = new Turns(new TalkTime());
+  for (let count = 0; count < 100; count++) {
+    turns.ask(talker(1, 0.05));
+    nowMs += 0.1;
+  }
+  expect(vi.getTimerCount()).toBe(0);
+});

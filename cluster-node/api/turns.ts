@@ -53,15 +53,18 @@ const MAX_REST_MS = 20;
 
 /** Serves one talker, with rests in between. */
 export class TalkTime implements Listener {
-  /** Processing time since the last rest. */
+  /** Processing time that no rest has made up for. A pause between two messages is a rest too. */
   #heardMs = 0;
+  #endedAtMs = 0;
   #isResting = false;
 
   ask(talker: Talker): void {
     if (this.#isResting) return;
     const beganMs = performance.now();
+    this.#heardMs = Math.max(0, this.#heardMs - (beganMs - this.#endedAtMs) / REST);
     talker.hear(beganMs + TURN_MS);
-    this.#heardMs += performance.now() - beganMs;
+    this.#endedAtMs = performance.now();
+    this.#heardMs += this.#endedAtMs - beganMs;
     if (this.#heardMs >= TURN_MS) this.#rest(talker);
   }
 
