@@ -1,5 +1,7 @@
-/** Writes the pairs of a RangeResponse straight from the store's memory. The generated codec would need an object for each. */
-import type { VersionRef, Versions } from '../machine/versions.ts';
+/** Writes the pairs of ranges and events straight from the store's memory. The generated codec would need an object for each. */
+import { Event_EventType as EventType } from '../contract/etcd/kv.ts';
+import { type KeyChange, pairBefore } from '../machine/key-change.ts';
+import { NO_VERSION, type VersionRef, type Versions } from '../machine/versions.ts';
 
 /** Protobuf's tags: the field's number and its wire type. */
 const KVS = (2 << 3) | 2;
@@ -9,6 +11,11 @@ const MOD_REVISION = 3 << 3;
 const VERSION = 4 << 3;
 const VALUE = (5 << 3) | 2;
 const LEASE = 6 << 3;
+const FRAGMENT = 7 << 3;
+const EVENTS = (11 << 3) | 2;
+const EVENT_TYPE = 1 << 3;
+const EVENT_KV = (2 << 3) | 2;
+const EVENT_PREV_KV = (3 << 3) | 2;
 
 export class PairEncoder {
   readonly #versions: Versions;
@@ -26,18 +33,20 @@ export class PairEncoder {
 
   /** Fills `memory`, whose length is the sum of `bytesOf`. */
   encode(refs: readonly VersionRef[], memory: Buffer): Buffer {
-    const versions = this.#versions;
     const out = new FieldWriter(memory);
-    for (const ref of refs) {
-      out.number(KVS, this.#contentBytes(ref));
-      out.bytes(KEY, versions.key(ref));
-      out.number(CREATE_REVISION, versions.createRevision(ref));
-      out.number(MOD_REVISION, versions.revision(ref));
-      out.number(VERSION, versions.version(ref));
-      if (this.#valueBytes(ref) > 0) out.bytes(VALUE, versions.value(ref));
-      if (versions.hasLease(ref)) out.int64(LEASE, versions.lease(ref));
-    }
+    for (const ref of refs) this.write(out, KVS, ref);
     return out.finish();
+  }
+
+  write(out: FieldWriter, tag: number, ref: VersionRef): void {
+    const versions = this.#versions;
+    out.number(tag, this.#contentBytes(ref));
+    out.bytes(KEY, versions.key(ref));
+    out.number(CREATE_REVISION, versions.createRevision(ref));
+    out.number(MOD_REVISION, versions.revision(ref));
+    out.number(VERSION, versions.version(ref));
+    if (this.#valueBytes(ref) > 0) out.bytes(VALUE, versions.value(ref));
+    if (versions.hasLease(ref)) out.int64(LEASE, versions.lease(ref));
   }
 
   #valueBytes(ref: VersionRef): number {
@@ -56,6 +65,58 @@ export class PairEncoder {
       (versions.hasLease(ref) ? 1 + Math.ceil(BigInt.asUintN(64, versions.lease(ref)).toString(2).length / 7) : 0)
     );
   }
+}
+
+export class EventEncoder {
+  readonly #versions: Versions;
+  readonly #pairs: PairEncoder;
+  readonly #withPrevious: boolean;
+
+  constructor(versions: Versions, withPrevious: boolean) {
+    this.#versions = versions;
+    this.#pairs = new PairEncoder(versions, false);
+    this.#withPrevious = withPrevious;
+  }
+
+  bytesOf(changes: readonly KeyChange[]): number {
+    let bytes = 0;
+    for (const change of changes) bytes += fieldBytes(this.#contentBytes(change));
+    return bytes;
+  }
+
+  /** The fields `fragment` and `events` of a WatchResponse. */
+  encode(changes: readonly KeyChange[], isFragment: boolean): Buffer {
+    const out = new FieldWriter(Buffer.allocUnsafe(this.bytesOf(changes) + (isFragment ? numberBytes(1) : 0)));
+    if (isFragment) out.number(FRAGMENT, 1);
+    for (const change of changes) {
+      out.number(EVENTS, this.#contentBytes(change));
+      if (this.#versions.isDeletion(change.ref)) {
+        out.number(EVENT_TYPE, EventType.DELETE);
+        out.number(EVENT_KV, deletedPairBytes(change));
+        out.bytes(KEY, Buffer.from(change.key, 'latin1'));
+        out.number(MOD_REVISION, change.revision);
+      } else this.#pairs.write(out, EVENT_KV, change.ref);
+      const previous = this.#previousOf(change);
+      if (previous !== NO_VERSION) this.#pairs.write(out, EVENT_PREV_KV, previous);
+    }
+    return out.finish();
+  }
+
+  #previousOf(change: KeyChange): VersionRef {
+    return this.#withPrevious ? pairBefore(this.#versions, change) : NO_VERSION;
+  }
+
+  #contentBytes(change: KeyChange): number {
+    const previous = this.#previousOf(change);
+    const bytes = this.#versions.isDeletion(change.ref)
+      ? numberBytes(EventType.DELETE) + fieldBytes(deletedPairBytes(change))
+      : this.#pairs.bytesOf(change.ref);
+    return previous === NO_VERSION ? bytes : bytes + this.#pairs.bytesOf(previous);
+  }
+}
+
+function deletedPairBytes({ key, revision }: KeyChange): number {
+  return fieldBytes(key.length) + numberBytes(revision);
 }
 
 /** The tag and the length that stand before a nested message. */

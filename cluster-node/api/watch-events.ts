@@ -1,16 +1,14 @@
 /** Encodes the events of a batch of changes, once for all watchers that get the batch with the same options. */
 import { encodeMessage } from '../basics/encode-message.ts';
-import type { Event, Event_EventType as EventType } from '../contract/etcd/kv.ts';
+import { Event_EventType as EventType } from '../contract/etcd/kv.ts';
 import { WatchResponse } from '../contract/etcd/rpc.ts';
-import { eventOf, type KeyChange } from '../machine/key-change.ts';
-import { pairsBytes } from '../machine/range.ts';
-import { NO_VERSION, type Versions } from '../machine/versions.ts';
+import type { KeyChange } from '../machine/key-change.ts';
+import type { Versions } from '../machine/versions.ts';
 import type { Headers } from './calls.ts';
+import { EventEncoder } from './pair-encoding.ts';
 
 /** Largest response for clients that ask for fragments; the same limit as etcd's. */
 const MAX_FRAGMENT_BYTES = 2 * 1024 * 1024;
-/** Upper bound on the overhead of an event besides keys and values. */
-const EVENT_BYTES = 80;
 /** Upper bound on a response besides its events. */
 export const RESPONSE_BYTES = 128;
 
@@ -35,27 +33,28 @@ interface Changes {
 }
 
 class EventBatch {
-  /** Upper bounds on the size of the events, and on the number of responses. */
+  /** The size of the events, and an upper bound on the number of responses. */
   readonly bytes: number;
   readonly responses: number;
   readonly #encode: () => EncodedEvents[];
   #encoded: EncodedEvents[] | null = null;
 
   constructor({ changes, versions, headers }: Changes, { prevKv, fragment, leavesOut }: EventOptions) {
-    this.bytes = eventsBytes(versions, changes, prevKv);
+    const encoder = new EventEncoder(versions, prevKv);
+    const events = changes.filter(
+      ({ ref }) => !leavesOut.includes(versions.isDeletion(ref) ? EventType.DELETE : EventType.PUT),
+    );
+    this.bytes = encoder.bytesOf(events);
     this.responses = fragment ? 1 + Math.ceil((2 * this.bytes) / MAX_FRAGMENT_BYTES) : 1;
     this.#encode = () => {
-      const events = changes
-        .map((change) => eventOf(versions, change, prevKv))
-        .filter(({ type }) => !leavesOut.includes(type));
-      const parts = events.length === 0 ? [] : fragment ? cut(events) : [events];
+      const parts = events.length === 0 ? [] : fragment ? cut(events, encoder) : [events];
       const header = encodeMessage(WatchResponse, {
         ...emptyResponse,
         header: headers.at(BigInt(changes.at(-1)?.revision ?? 0)),
       });
       return parts.map((part, at) => ({
         header,
-        events: encodeMessage(WatchResponse, { ...emptyResponse, events: part, fragment: at < parts.length - 1 }),
+        events: encoder.encode(part, at < parts.length - 1),
       }));
     };
   }
@@ -101,23 +100,13 @@ export function idOfOptions({ prevKv, fragment, leavesOut }: EventOptions): stri
   return [prevKv, fragment, ...leavesOut].join();
 }
 
-function eventsBytes(versions: Versions, changes: readonly KeyChange[], withPrevious: boolean): number {
-  let bytes = 0;
-  for (const { ref, key } of changes) {
-    bytes += EVENT_BYTES + key.length + versions.valueBytes(ref);
-    const previous = withPrevious ? versions.previous(ref) : NO_VERSION;
-    if (previous !== NO_VERSION) bytes += EVENT_BYTES + key.length + versions.valueBytes(previous);
-  }
-  return bytes;
-}
-
 /** Splits events into fragments within the size limit; a single event may exceed it. */
-function cut(events: readonly Event[]): Event[][] {
-  const parts: Event[][] = [[]];
+function cut(events: readonly KeyChange[], encoder: EventEncoder): KeyChange[][] {
+  const parts: KeyChange[][] = [[]];
   let bytes = 0;
   for (const event of events) {
-    const length = pairsBytes([event.kv, event.prevKv].filter((pair) => pair !== undefined));
-    if (bytes > 0 && bytes + length > MAX_FRAGMENT_BYTES) {
+    const length = encoder.bytesOf([event]);
+    if (bytes > 0 && RESPONSE_BYTES + bytes + length > MAX_FRAGMENT_BYTES) {
       parts.push([]);
       bytes = 0;
     }

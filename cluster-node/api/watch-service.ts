@@ -83,7 +83,7 @@ class WatchStream implements Conversation {
 
   onDrained(): void {
     this.#parts.held.onDrained();
-    this.#parts.port.watches.resume();
+    this.#parts.port.watches.resume(this.#parts.speaker);
   }
 
   /** A client that has finished sending may still be listening. */
@@ -165,6 +165,8 @@ class WatchStream implements Conversation {
     this.#parts.port.watches.remove(watcher);
     this.#parts.held.drop(watcher);
     this.#parts.speaker.lastingRoom.give(watcher.keptBytes);
+    // Its held events may have been all that kept the others waiting.
+    this.#parts.port.watches.resume(this.#parts.speaker);
     this.#tellProgressSoon();
   }
 
@@ -229,6 +231,10 @@ class StreamWatcher implements Watcher, Recipient {
 
   get range(): KeyRange {
     return this.#parts.range;
+  }
+
+  get stream(): Speaker {
+    return this.#stream.speaker;
   }
 
   get keptBytes(): number {

@@ -1,7 +1,8 @@
 /** How much memory a store takes. */
 import type { Leases } from './leases.ts';
 import type { OrderedMap } from './ordered-map.ts';
-import type { Slabs } from './slabs.ts';
+import type { RevisionIndex } from './revision-index.ts';
+import type { Versions } from './versions.ts';
 
 /** Memory usage, in bytes and counts. */
 export interface Held {
@@ -14,15 +15,22 @@ export interface Held {
   readonly unusedBytes: number;
   /** Approximate size of the index of keys and of the leases, which are in the JavaScript heap. */
   readonly heapBytes: number;
-  /** Slabs and heap together: what the quota counts. */
+  /** Slabs, heap and the index by revision together: what the quota counts. */
   readonly totalBytes: number;
 }
 
 /** Heap that a key needs besides its own bytes (measured, Node 24). */
 const KEY_OVERHEAD_BYTES = 45;
 
-export function heldBy({ size: keys, keyBytes }: OrderedMap<number>, slabs: Slabs, leases: Leases): Held {
-  const { count: versions, slabBytes: versionBytes, unusedBytes } = slabs;
-  const heapBytes = keys * KEY_OVERHEAD_BYTES + keyBytes + leases.heldBytes;
-  return { keys, versions, versionBytes, unusedBytes, heapBytes, totalBytes: versionBytes + heapBytes };
+interface StoreParts {
+  readonly versions: Versions;
+  readonly leases: Leases;
+  readonly byRevision: RevisionIndex;
+}
+
+export function heldBy({ size: keys, keyBytes }: OrderedMap<number>, store: StoreParts): Held {
+  const { count: versions, slabBytes: versionBytes, unusedBytes } = store.versions.slabs;
+  const heapBytes = keys * KEY_OVERHEAD_BYTES + keyBytes + store.leases.heldBytes;
+  const totalBytes = versionBytes + heapBytes + store.byRevision.size * Float64Array.BYTES_PER_ELEMENT;
+  return { keys, versions, versionBytes, unusedBytes, heapBytes, totalBytes };
 }

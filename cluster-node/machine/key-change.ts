@@ -1,7 +1,11 @@
-/** One change of one key, as it is reported to watchers. */
-import { type Event, Event_EventType as EventType } from '../contract/etcd/kv.ts';
+/** The changes that watchers get, and the two ways to find them: by revision, or by key. */
 import type { KeyText } from './ordered-map.ts';
+import type { RangeGroup, RangeIndex, TextRange } from './range-index.ts';
+import type { KeyRange, Store } from './store.ts';
 import { NO_VERSION, type VersionRef, type Versions } from './versions.ts';
+
+/** The part of the store that watchers need. */
+export type KeyHistory = Pick<Store, 'revision' | 'compactedUpTo' | 'versions' | 'byRevision' | 'forEachIn'>;
 
 export interface KeyChange {
   readonly revision: number;
@@ -12,23 +16,103 @@ export interface KeyChange {
   readonly ref: VersionRef;
 }
 
-/** The event's bytes belong to the store: do not change them. The previous value is omitted if it was compacted. */
-export function eventOf(versions: Versions, { revision, key, ref }: KeyChange, withPrevious: boolean): Event {
-  const before = withPrevious ? versions.at(versions.previous(ref), revision - 1) : NO_VERSION;
-  const prevKv = before === NO_VERSION || versions.isDeletion(before) ? undefined : versions.pair(before);
-  if (!versions.isDeletion(ref)) return { type: EventType.PUT, kv: versions.pair(ref), prevKv };
-  return {
-    type: EventType.DELETE,
-    kv: {
-      key: Buffer.from(key, 'latin1'),
-      createRevision: 0n,
-      modRevision: BigInt(revision),
-      version: 0n,
-      value: nothing,
-      lease: 0n,
-    },
-    prevKv,
-  };
+/** Both ends are inclusive, and neither is compacted. */
+interface Revisions {
+  readonly from: number;
+  readonly upTo: number;
 }
 
-const nothing = new Uint8Array(0);
+interface FoundChanges<Member> {
+  readonly byGroup: Map<RangeGroup<Member>, KeyChange[]>;
+  /** The changes are complete up to this revision. */
+  readonly upTo: number;
+}
+
+/** Size at which a piece of changes ends, always with a whole revision. */
+const PIECE_BYTES = 64 * 1024;
+/** The overhead of a change besides its key and value. */
+const CHANGE_BYTES = 64;
+const PIECES_PER_STEP = 8;
+
+/**
+ * Reads these revisions once for all ranges. Only changes that somebody watches take memory. With `isOneStep`, it stops
+ * when it has about one piece for each range, so that little is found and then not delivered.
+ */
+export function changesByRevision<Member extends TextRange>(
+  { versions, byRevision }: KeyHistory,
+  ranges: RangeIndex<Member>,
+  { from, upTo, isOneStep }: Revisions & { readonly isOneStep: boolean },
+): FoundChanges<Member> {
+  const byGroup = new Map<RangeGroup<Member>, KeyChange[]>();
+  const found = { byGroup, upTo };
+  let bytes = 0;
+  let change: KeyChange;
+  const collect = (group: RangeGroup<Member>) => {
+    const changes = byGroup.get(group);
+    if (changes === undefined) byGroup.set(group, [change]);
+    else changes.push(change);
+    if (isOneStep) bytes += bytesOf(versions, change);
+  };
+  byRevision.forEach(from, upTo, (ref, revision) => {
+    if (bytes > 0 && bytes >= PIECE_BYTES * Math.min(byGroup.size, PIECES_PER_STEP) && revision > change.revision) {
+      found.upTo = revision - 1;
+      return false;
+    }
+    change = { revision, key: versions.changedKey(ref), ref };
+    ranges.forEachWith(change.key, collect);
+    return true;
+  });
+  return found;
+}
+
+/**
+ * The changes of one range, ordered by revision and then by key. null if there are more than `maxChanges`, or if more
+ * than `maxVisits` versions would have to be examined.
+ */
+export function changesByKey(
+  history: KeyHistory,
+  range: KeyRange,
+  { from, upTo, maxChanges, maxVisits }: Revisions & { readonly maxChanges: number; readonly maxVisits: number },
+): KeyChange[] | null {
+  const { versions } = history;
+  const found: KeyChange[] = [];
+  let visits = 0;
+  const isWithinLimits = () => found.length <= maxChanges && visits <= maxVisits;
+  history.forEachIn(range, (newest, key) => {
+    for (let ref = newest; ref !== NO_VERSION && isWithinLimits(); ref = versions.previous(ref)) {
+      visits++;
+      const revision = versions.revision(ref);
+      if (revision < from) break;
+      if (revision > upTo) continue;
+      // One transaction may have put a key and then deleted it.
+      const isUndone = found.at(-1)?.revision === revision && found.at(-1)?.key === key;
+      found.splice(isUndone ? -1 : found.length, 0, { revision, key, ref });
+    }
+    return isWithinLimits();
+  });
+  return isWithinLimits() ? found.sort((left, right) => left.revision - right.revision) : null;
+}
+
+/** The pair that the change's revision has replaced. `NO_VERSION`: there was none, or it was compacted. */
+export function pairBefore(versions: Versions, { revision, ref }: KeyChange): VersionRef {
+  const before = versions.at(versions.previous(ref), revision - 1);
+  return before === NO_VERSION || versions.isDeletion(before) ? NO_VERSION : before;
+}
+
+/** A piece never ends inside a revision. */
+export function endOfPiece(changes: readonly KeyChange[], from: number, versions: Versions): number {
+  let bytes = 0;
+  for (let at = from; at < changes.length; at++) {
+    const change = changes[at] as KeyChange;
+    if (bytes >= PIECE_BYTES && change.revision !== changes[at - 1]?.revision) return at;
+    bytes += bytesOf(versions, change);
+  }
+  return changes.length;
+}
+
+/** The replaced value counts if it is larger: with `prev_kv`, a piece of small deletions could be gigabytes. */
+function bytesOf(versions: Versions, { key, ref }: KeyChange): number {
+  const previous = versions.previous(ref);
+  const previousBytes = previous === NO_VERSION ? 0 : versions.valueBytes(previous);
+  return CHANGE_BYTES + key.length + Math.max(versions.valueBytes(ref), previousBytes);
+}

@@ -28,6 +28,7 @@ import { checkOperation, checkRange } from './check.ts';
 import { decodeCommand, type Operation } from './command.ts';
 import { type EtcdError, etcdErrors } from './errors.ts';
 import type { Held } from './held.ts';
+import type { KeyHistory } from './key-change.ts';
 import { hashKeys } from './key-hash.ts';
 import type { LeaseEnd } from './lease-request.ts';
 import type { Leases } from './leases.ts';
@@ -41,7 +42,6 @@ import { defaultSnapshotRule, type SnapshotRule, SnapshotSchedule } from './snap
 import { MachineSnapshot } from './snapshot-view.ts';
 import { atOnce, type Steps } from './steps.ts';
 import { Store, type StoreView } from './store.ts';
-import type { KeyHistory } from './watches.ts';
 import { deleteRange, deletionBytes, put, putError, transact } from './transaction.ts';
 import { checkWork } from './txn-work.ts';
 

@@ -48,6 +48,11 @@ export class RangeIndex<Member extends TextRange> {
     }
   }
 
+  *groups(): Generator<RangeGroup<Member>> {
+    yield* this.#ofKey.values();
+    for (const prefixes of this.#ofPrefix.values()) for (const groups of prefixes.values()) yield* groups.values();
+  }
+
   #groupsOf(range: TextRange): Map<string, RangeGroup<Member>> {
     if (range.end === range.from) return this.#ofKey;
     const prefix = prefixOf(range);

@@ -10,10 +10,9 @@
  */
 import { hashAfter } from './change-hash.ts';
 import { type Held, heldBy } from './held.ts';
-import type { KeyChange } from './key-change.ts';
 import { Leases } from './leases.ts';
 import { type KeyText, keyText, type MapEntry, OrderedMap } from './ordered-map.ts';
-import { RecentChanges } from './recent-changes.ts';
+import { RevisionIndex } from './revision-index.ts';
 import { type Steps, sortedInSteps } from './steps.ts';
 import { Sweeper } from './sweeper.ts';
 import { type NewVersion, NO_VERSION, type VersionRef, Versions } from './versions.ts';
@@ -26,13 +25,6 @@ export interface KeyRange {
 
 export function isFromKeyOn(rangeEnd: Uint8Array): boolean {
   return rangeEnd.length === 1 && rangeEnd[0] === 0;
-}
-
-/** A range of revisions, both ends inclusive, and the maximum number of changes to return. */
-export interface RevisionRange {
-  readonly from: number;
-  readonly upTo: number;
-  readonly atMost: number;
 }
 
 /** What a store holds apart from the versions themselves. */
@@ -62,10 +54,12 @@ const BYTES_PER_CHANGE = 1024;
 export class Store {
   /** Resolves the refs that `latest` and `someExisting` return, which are valid until the next `sweep`. */
   readonly versions = new Versions();
+  /** It includes the changes of the open transaction. Read-only outside the store. */
+  readonly byRevision = new RevisionIndex(this.versions);
   readonly leases = new Leases();
   /** The newest version of each key. */
   readonly #keys = new OrderedMap<VersionRef>();
-  readonly #sweeper = new Sweeper(this.#keys, this.versions);
+  readonly #sweeper = new Sweeper(this.#keys, this.versions, this.byRevision);
   readonly #views = new Set<StoreView>();
   #revision = 1;
   #compactedUpTo = -1;
@@ -74,7 +68,6 @@ export class Store {
   #liveBytes = 0;
   #storedBytes = 0;
   #hash = 0;
-  readonly #recent = new RecentChanges();
   #isPaused = false;
   /** Work in this step, in changes. */
   #work = 0;
@@ -100,7 +93,7 @@ export class Store {
   }
   /** Current memory usage, which depends on the progress of `sweep`. */
   get held(): Held {
-    return heldBy(this.#keys, this.versions.slabs, this.leases);
+    return heldBy(this.#keys, this);
   }
   /** The total size of all versions, as an estimate that is the same on every node: see `compact`. */
   get storedBytes(): number {
@@ -159,47 +152,6 @@ export class Store {
       if (versions.isDeletion(ref)) yield { key: null, bytes: 0 };
       else yield { key: versions.key(ref), bytes: versions.keyBytes(ref) + versions.valueBytes(ref) };
     }
-  }
-
-  /** Whether changes are kept for `takeChanges`. */
-  get isFollowed(): boolean {
-    return this.#recent.isFollowed;
-  }
-  set isFollowed(isFollowed: boolean) {
-    this.#recent.isFollowed = isFollowed;
-  }
-
-  /** How many changes `takeChanges` would report. */
-  get recentChanges(): number {
-    return this.#recent.count;
-  }
-
-  /** Reports the committed changes since the last call, or since recording began, in the order in which they were made. */
-  takeChanges(hear: (key: KeyText, ref: VersionRef) => void): void {
-    const { versions } = this;
-    for (const ref of this.#recent.take())
-      hear(versions.keyText(versions.isDeletion(ref) ? versions.previous(ref) : ref), ref);
-  }
-
-  /**
-   * The changes in the range from revision `from` (compactedUpTo or later) to `upTo`, ordered by revision and then by
-   * key. null if there are more than `atMost`.
-   */
-  changesIn(range: KeyRange, { from, upTo, atMost }: RevisionRange): KeyChange[] | null {
-    const { versions } = this;
-    const found: KeyChange[] = [];
-    const look = (newest: VersionRef, key: KeyText) => {
-      for (let ref = versions.at(newest, upTo); ref !== NO_VERSION; ref = versions.previous(ref)) {
-        const revision = versions.revision(ref);
-        if (revision < from || found.length > atMost) break;
-        // One transaction may have put a key and then deleted it.
-        const isUndone = found.at(-1)?.revision === revision && found.at(-1)?.key === key;
-        found.splice(isUndone ? -1 : found.length, 0, { revision, key, ref });
-      }
-      return found.length <= atMost;
-    };
-    this.forEachIn(range, look);
-    return found.length > atMost ? null : found.sort((left, right) => left.revision - right.revision);
   }
 
   /** Copies what it keeps. */
@@ -268,7 +220,6 @@ export class Store {
   commit(): number {
     this.#revision = this.visibleRevision;
     this.#changes = 0;
-    this.#recent.commit();
     return this.#revision;
   }
 
@@ -321,6 +272,7 @@ export class Store {
   restoreState(state: StoreState): void {
     this.#revision = state.revision;
     this.#compactedUpTo = state.compactedUpTo;
+    this.byRevision.dropBefore(state.compactedUpTo);
     this.#hash = state.hash;
     this.#storedBytes = state.storedBytes;
   }
@@ -329,7 +281,11 @@ export class Store {
   restoreVersion(version: NewVersion, newer: VersionRef): VersionRef {
     const { versions } = this;
     const isPair = version.version > 0;
-    const ref = isPair ? versions.add(version) : versions.addDeletion(version.revision);
+    const { revision } = version;
+    const ref = isPair || revision === this.#compactedUpTo ? versions.add(version) : versions.addDeletion(revision);
+    this.byRevision.add(revision, ref);
+    // One transaction may have put the key and then deleted it.
+    if (newer !== NO_VERSION && versions.revision(newer) === revision) this.byRevision.swapLast(revision);
     if (newer !== NO_VERSION) versions.setPrevious(newer, ref);
     else {
       this.#keys.set(keyText(version.key), ref);
@@ -371,7 +327,7 @@ export class Store {
     const { versions } = this;
     this.#changes++;
     this.#work += 1 + (versions.keyBytes(pair) + versions.valueBytes(pair)) / BYTES_PER_CHANGE;
-    this.#recent.add(change);
+    this.byRevision.add(this.#revision + 1, change);
     this.#hash = hashAfter(this.#hash, versions, { change, pair });
   }
 }

@@ -5,6 +5,7 @@
  * progress has no visible effect.
  */
 import type { KeyText, MapEntry, OrderedMap } from './ordered-map.ts';
+import type { RevisionIndex } from './revision-index.ts';
 import { NO_VERSION, type VersionRef, type Versions } from './versions.ts';
 
 /**
@@ -21,6 +22,7 @@ interface Cursor {
 export class Sweeper {
   readonly #keys: OrderedMap<VersionRef>;
   readonly #versions: Versions;
+  readonly #index: RevisionIndex;
   /** The versions dropped by a compaction at this revision have been freed, apart from the pass in progress. */
   #sweptUpTo = -1;
   #pass: 'none' | 'dropping' | 'moving' = 'none';
@@ -29,7 +31,8 @@ export class Sweeper {
   #walk: (() => MapEntry<VersionRef> | null) | null = null;
   #place: Cursor | null = null;
 
-  constructor(keys: OrderedMap<VersionRef>, versions: Versions) {
+  constructor(keys: OrderedMap<VersionRef>, versions: Versions, index: RevisionIndex) {
+    this.#index = index;
     this.#keys = keys;
     this.#versions = versions;
   }
@@ -38,7 +41,8 @@ export class Sweeper {
    * Examines up to `maxVersions` versions; true while there is more to do. `horizon`: nobody reads below this revision.
    */
   step(horizon: number, maxVersions: number): boolean {
-    for (let left = maxVersions; left > 0; left--) {
+    const sortedBefore = this.#index.sorted;
+    for (let left = maxVersions; left > this.#index.sorted - sortedBefore; left--) {
       if (this.#pass === 'none' && !this.#beginNext(horizon)) return false;
       this.#place ??= this.#nextKey();
       if (this.#place === null) this.#endPass();
@@ -51,6 +55,7 @@ export class Sweeper {
   #beginNext(horizon: number): boolean {
     if (horizon > this.#sweptUpTo) {
       this.#sweptUpTo = horizon;
+      this.#index.dropBefore(horizon);
       this.#begin('dropping');
     } else if (this.#hasMoved && !this.#versions.slabs.isHeldBack) {
       this.#hasMoved = false;
@@ -83,7 +88,10 @@ export class Sweeper {
     const previous = versions.previous(version);
     if (!place.isDropping && versions.isKept(version, this.#sweptUpTo)) {
       const isLast = versions.isLastKept(version, this.#sweptUpTo);
+      const losesKey = isLast && previous !== NO_VERSION && versions.isDeletion(version);
+      if (losesKey && !this.#isStillThere(place)) return this.#again(place);
       if (isLast) versions.setPrevious(version, NO_VERSION);
+      if (losesKey) this.#replace(place, versions.addDeletion(versions.revision(version), versions.key(previous)));
       return placeAt(place, { newer: version, version: previous, isDropping: isLast });
     }
     if (!place.isDropping) {
@@ -91,22 +99,28 @@ export class Sweeper {
       if (newer !== NO_VERSION) versions.setPrevious(newer, NO_VERSION);
       else this.#keys.delete(place.key);
     }
+    this.#index.replace(version, null);
     versions.drop(version);
     return placeAt(place, { newer, version: previous, isDropping: true });
   }
 
   #move(place: Cursor): Cursor | null {
-    const { newer, version } = place;
+    const { version } = place;
     const versions = this.#versions;
     let moved = version;
     if (versions.slabs.shouldMove(version)) {
       if (!this.#isStillThere(place)) return this.#again(place);
       moved = versions.copy(version);
-      if (newer !== NO_VERSION) versions.setPrevious(newer, moved);
-      else this.#keys.set(place.key, moved);
-      versions.drop(version);
+      this.#replace(place, moved);
     }
     return placeAt(place, { newer: moved, version: versions.previous(moved), isDropping: false });
+  }
+
+  #replace({ key, newer, version }: Cursor, copy: VersionRef): void {
+    if (newer !== NO_VERSION) this.#versions.setPrevious(newer, copy);
+    else this.#keys.set(key, copy);
+    this.#index.replace(version, copy);
+    this.#versions.drop(version);
   }
 
   /** False if it was its key's newest version and no longer is. */

@@ -3,7 +3,7 @@
  * of 256 KiB, identified by a number that encodes its position, so the garbage collector never visits versions. Numbers
  * are little-endian, and a record begins at a multiple of eight.
  *
- * A record is a head, the key, and the value. A deletion has only a head, with 0 as its create revision and version. The
+ * A record is a head, the key, and the value. A deletion has no value, and 0 as its create revision and version. The
  * short head serves versions without a lease whose numbers fit into it.
  *
  *                                                 bytes of the short head    of the long head
@@ -86,8 +86,9 @@ export class Versions {
     return ref;
   }
 
-  addDeletion(revision: number): VersionRef {
-    return this.add({ revision, createRevision: 0, version: 0, lease: 0n, key: nothing, value: nothing });
+  /** A deletion needs its key only when the pair before it is compacted: see `changedKey`. */
+  addDeletion(revision: number, key: Uint8Array = nothing): VersionRef {
+    return this.add({ revision, createRevision: 0, version: 0, lease: 0n, key, value: nothing });
   }
 
   /** Frees the version; `ref` becomes invalid. */
@@ -185,6 +186,12 @@ export class Versions {
   keyText(ref: VersionRef): KeyText {
     const start = this.keyOffset(ref);
     return this.slabs.of(ref).bytes.toString('latin1', start, start + this.keyBytes(ref));
+  }
+
+  /** The key that the version has put or deleted. */
+  changedKey(ref: VersionRef): KeyText {
+    const deleted = this.isDeletion(ref) ? this.previous(ref) : NO_VERSION;
+    return this.keyText(deleted === NO_VERSION ? ref : deleted);
   }
 
   value(ref: VersionRef): Uint8Array {

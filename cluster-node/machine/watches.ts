@@ -3,22 +3,21 @@
  * they get a change when it is executed. A watcher that starts at an old revision, or stops reading for a while, is
  * behind: it is served from the history until it is in step again. Every watcher gets each change in its range once, in
  * order, and always in whole revisions.
+ *
+ * A watcher that is behind waits in its stream's queue, where it costs nothing, until the stream has room. If its range is
+ * small and has changed little, its keys are then read directly. Otherwise it joins a cursor that reads by revision.
  */
-import type { KeyChange } from './key-change.ts';
+import { type Cursor, Cursors } from './cursors.ts';
+import { changesByKey, changesByRevision, endOfPiece, type KeyChange, type KeyHistory } from './key-change.ts';
 import { keyText } from './ordered-map.ts';
-import { type RangeGroup, RangeIndex, type TextRange } from './range-index.ts';
-import { MAX_RECENT_CHANGES } from './recent-changes.ts';
-import { isFromKeyOn, type KeyRange, type Store } from './store.ts';
+import { RangeIndex, type TextRange } from './range-index.ts';
+import { isFromKeyOn, type KeyRange } from './store.ts';
 import type { Versions } from './versions.ts';
-
-/** The part of the store that is needed here. */
-export type KeyHistory = Pick<
-  Store,
-  'revision' | 'compactedUpTo' | 'versions' | 'isFollowed' | 'recentChanges' | 'takeChanges' | 'changesIn'
->;
 
 export interface Watcher {
   readonly range: KeyRange;
+  /** Watchers with the same stream have the same `hasRoom`. By default a watcher is its own stream. */
+  readonly stream?: object;
   /** Whether it can take more now. Call `Watches.resume` when this becomes true again. */
   readonly hasRoom: boolean;
   /**
@@ -42,28 +41,35 @@ export interface WatchParts {
 
 interface Registration extends TextRange {
   readonly watcher: Watcher;
-  /** The first revision that it must receive next; used only while it is behind or has not begun. */
+  readonly stream: object;
+  /** It needs no earlier revision than this. Not updated while it is in step or has a cursor. */
   next: number;
+  isBehind: boolean;
+  /** Until it is in step again, reading its keys directly is not worth a try. */
+  needsCursor: boolean;
 }
 
-/** How many revisions are searched for changes at once. A smaller number is tried when the larger one finds too many changes. */
-const REVISIONS_AT_ONCE = [50_000, 2000, 50, 1];
 /** Each change takes memory until it is delivered. */
-const CHANGES_AT_ONCE = MAX_RECENT_CHANGES;
-/** Size at which a batch of changes ends, always with a whole revision; and the overhead of a change besides its key and value. */
-const PIECE_BYTES = 64 * 1024;
-const CHANGE_BYTES = 64;
-/** After a history lookup, the node does other work for this many times as long. */
-const REST = 4;
-/** Wait before retrying a watcher that accepted nothing. */
+const MAX_CHANGES_AT_ONCE = 250_000;
+/** What a cursor reads in one step, unless a single revision has more: about half a millisecond. */
+const CHANGES_PER_STEP = 2048;
+/** Limits on reading a watcher's keys directly. A try that fails must cost much less than reading what was missed. */
+const BY_KEY = { maxChanges: 256, minVisits: 32, maxVisits: 16_384, missedPerVisit: 4 };
+/** After catching up for this long, the node attends to its other work. */
+const TURN_MS = 0.5;
+/** Wait before retrying a watcher that had room and still refused. */
 const PAUSE_MS = 100;
 
 export class Watches {
   readonly #parts: WatchParts;
   readonly #places = new Map<Watcher, Registration>();
+  /** Invariant: each watcher is in exactly one of these four. */
   readonly #inStep = new RangeIndex<Registration>();
-  /** Watchers that are behind, in the order in which they are served. */
-  readonly #behind = new Set<Registration>();
+  readonly #cursors = new Cursors<Registration>();
+  readonly #queueOfStream = new Map<object, Set<Registration>>();
+  readonly #paused = new Set<Registration>();
+  /** The streams that have a queue and may have room, in the order in which they are served. */
+  readonly #readyStreams = new Set<object>();
   #history: KeyHistory | null = null;
   /** The watchers in step have received everything up to this revision. */
   #toldUpTo = 0;
@@ -77,17 +83,27 @@ export class Watches {
     return this.#places.size;
   }
 
-  /** `from`: the first revision to deliver, in the past or in the future. */
+  /** `from`: the first revision to deliver, in the past or in the future. Delivery may begin before this returns. */
   add(watcher: Watcher, from: number): void {
     this.onApplied();
     const { key, rangeEnd } = watcher.range;
     const text = keyText(key);
     const end = rangeEnd.length === 0 ? text : isFromKeyOn(rangeEnd) ? null : keyText(rangeEnd);
-    const place = { watcher, from: text, end, next: from };
+    const stream = watcher.stream ?? watcher;
+    const history = this.#history ?? this.#follow(this.#parts.history());
+    const place = {
+      watcher,
+      stream,
+      from: text,
+      end,
+      next: from,
+      isBehind: from <= this.#toldUpTo,
+      needsCursor: false,
+    };
     this.#places.set(watcher, place);
-    if (this.#history === null) this.#follow(this.#parts.history());
-    if (from > this.#toldUpTo) this.#inStep.add(place);
-    else this.#putBehind(place);
+    if (!place.isBehind) this.#inStep.add(place);
+    else if (watcher.hasRoom) this.#beginCatchUp(place, history);
+    else this.#enqueue(place);
   }
 
   /** No effect on an unknown watcher. */
@@ -95,23 +111,22 @@ export class Watches {
     const place = this.#places.get(watcher);
     if (place === undefined) return;
     this.#places.delete(watcher);
-    this.#inStep.delete(place);
-    this.#behind.delete(place);
-    if (this.#places.size > 0 || this.#history === null) return;
-    this.#history.isFollowed = false;
-    this.#history = null;
+    this.#detach(place);
+    if (this.#places.size === 0) this.#history = null;
   }
 
   /** Whether it has begun and has received everything up to now. */
   isUpToDate(watcher: Watcher): boolean {
     const place = this.#places.get(watcher);
     if (place === undefined || this.#toldUpTo !== this.#history?.revision) return false;
-    return !this.#behind.has(place) && place.next <= this.#toldUpTo + 1;
+    return !place.isBehind && place.next <= this.#toldUpTo + 1;
   }
 
-  /** Call this when some watcher can take more again. */
-  resume(): void {
-    if (this.#behind.size > 0) this.#turn(0);
+  /** Call this when the stream's watchers can take more again. */
+  resume(stream: object): void {
+    if (!this.#queueOfStream.has(stream)) return;
+    this.#readyStreams.add(stream);
+    this.#turnSoon();
   }
 
   /** Call this in the same turn in which slots were executed or the machine was replaced. */
@@ -119,131 +134,170 @@ export class Watches {
     const before = this.#history;
     if (before === null) return;
     const history = this.#parts.history();
-    if (history === before && history.revision === this.#toldUpTo) return;
-    if (history !== before || history.recentChanges > CHANGES_AT_ONCE) return this.#startOver(history);
-    const heard = this.#whoHears(history);
-    this.#toldUpTo = history.revision;
-    for (const [{ members }, changes] of heard)
-      for (const [place, next] of this.#tell([...members], changes, history.versions)) {
-        place.next = next;
-        this.#inStep.delete(place);
-        this.#putBehind(place);
-      }
+    const from = this.#toldUpTo + 1;
+    const upTo = history.revision;
+    if (history === before && upTo < from) return;
+    this.#follow(history);
+    if (history !== before || from < history.byRevision.keptFrom || isTooMuch(history, from, upTo))
+      return this.#startOver(from);
+    const { byGroup } = changesByRevision(history, this.#inStep, { from, upTo, isOneStep: false });
+    for (const [{ members }, changes] of byGroup) this.#tell(members, changes, history.versions);
   }
 
-  #follow(history: KeyHistory): void {
+  #follow(history: KeyHistory): KeyHistory {
     this.#history = history;
     this.#toldUpTo = history.revision;
-    history.isFollowed = true;
+    return history;
   }
 
   /**
    * Switches the watchers in step to the history: too much has changed at once, or a peer's state has replaced the
    * machine.
    */
-  #startOver(history: KeyHistory): void {
-    const next = this.#toldUpTo + 1;
-    history.isFollowed = false;
-    this.#follow(history);
+  #startOver(from: number): void {
     for (const place of this.#places.values()) {
-      if (this.#behind.has(place)) continue;
-      place.next = Math.max(place.next, next);
-      if (place.next > history.revision) continue;
-      this.#inStep.delete(place);
-      this.#putBehind(place);
+      if (place.isBehind) continue;
+      place.next = Math.max(place.next, from);
+      if (place.next > this.#toldUpTo) continue;
+      this.#detach(place);
+      this.#enqueue(place);
     }
   }
 
-  /** Only changes that somebody watches take memory: there may be millions of others. */
-  #whoHears(history: KeyHistory): Map<RangeGroup<Registration>, KeyChange[]> {
-    const heard = new Map<RangeGroup<Registration>, KeyChange[]>();
-    const { versions } = history;
-    history.takeChanges((key, ref) => {
-      let change: KeyChange | null = null;
-      this.#inStep.forEachWith(key, (group) => {
-        change ??= { revision: versions.revision(ref), key, ref };
-        const changes = heard.get(group);
-        if (changes === undefined) heard.set(group, [change]);
-        else changes.push(change);
-      });
-    });
-    return heard;
-  }
-
-  /**
-   * Delivers the changes piece by piece, each to all watchers that still accept them. Returns those that stopped, with
-   * the first revision that each has not received.
-   */
-  #tell(places: readonly Registration[], changes: readonly KeyChange[], versions: Versions): Map<Registration, number> {
-    const stopped = new Map<Registration, number>();
-    for (let at = 0; at < changes.length && stopped.size < places.length; ) {
+  /** Delivers the changes piece by piece. A watcher that stops taking them is removed from `places`, and waits. */
+  #tell(places: Set<Registration>, changes: readonly KeyChange[], versions: Versions): void {
+    const crowd = places.size;
+    for (let at = 0; at < changes.length && places.size > 0; ) {
       const piece = changes.slice(at, endOfPiece(changes, at, versions));
       at += piece.length;
       for (const place of places) {
-        if (stopped.has(place)) continue;
         const { watcher, next } = place;
         const own = (piece[0] as KeyChange).revision >= next ? piece : piece.filter(({ revision }) => revision >= next);
-        if (own[0] === undefined) continue;
-        const isTold = this.#places.has(watcher) && watcher.hasRoom && watcher.tell(own, versions, places.length);
-        if (!isTold) stopped.set(place, own[0].revision);
+        if (own[0] === undefined || (watcher.hasRoom && watcher.tell(own, versions, crowd))) continue;
+        // A cursor lets a crowd share the encoding of its events.
+        place.needsCursor ||= crowd > 1;
+        this.#stopAt(place, own[0].revision);
+        places.delete(place);
       }
     }
-    for (const place of stopped.keys()) if (!this.#places.has(place.watcher)) stopped.delete(place);
-    return stopped;
   }
 
-  #putBehind(place: Registration): void {
-    this.#behind.add(place);
-    this.#turn(0);
+  #stopAt(place: Registration, next: number): void {
+    if (!this.#places.has(place.watcher)) return;
+    this.#detach(place);
+    place.next = next;
+    if (!place.watcher.hasRoom) return this.#enqueue(place);
+    if (this.#paused.size === 0) this.#parts.later(PAUSE_MS, () => this.#endPause());
+    this.#paused.add(place);
   }
 
-  #turn(delayMs: number): void {
+  #endPause(): void {
+    for (const place of this.#paused) this.#enqueue(place);
+    this.#paused.clear();
+  }
+
+  #enqueue(place: Registration): void {
+    const { stream, watcher } = place;
+    this.#queueOfStream.set(stream, (this.#queueOfStream.get(stream) ?? new Set<Registration>()).add(place));
+    if (watcher.hasRoom) this.resume(stream);
+  }
+
+  /** Takes it out of wherever it is. It counts as behind afterwards. */
+  #detach(place: Registration): void {
+    if (!place.isBehind) this.#inStep.delete(place);
+    place.isBehind = true;
+    this.#cursors.delete(place);
+    this.#paused.delete(place);
+    const queue = this.#queueOfStream.get(place.stream);
+    if (queue?.delete(place) && queue.size === 0) this.#queueOfStream.delete(place.stream);
+  }
+
+  #turnSoon(): void {
     if (this.#isTurnDue) return;
     this.#isTurnDue = true;
-    this.#parts.later(delayMs, () => {
-      // A watcher that becomes ready meanwhile is served after the pause.
-      const pauseMs = this.#catchUpNext();
+    this.#parts.later(0, () => {
       this.#isTurnDue = false;
-      if (pauseMs !== null) this.#turn(pauseMs);
+      this.onApplied();
+      this.#repeat(() => this.#admitNext());
+      this.#repeat(() => this.#advanceNext());
     });
   }
 
-  /** Returns how long the node should do other work before the next turn; null: no watcher is ready. */
-  #catchUpNext(): number | null {
-    this.onApplied();
-    const place = this.#firstWithRoom();
-    if (place === null || this.#history === null) return null;
-    const beganMs = this.#parts.nowMs();
-    const { next } = place;
-    this.#behind.delete(place);
-    this.#behind.add(place);
-    this.#catchUp(place, this.#history);
-    const hasMoved = place.next > next || !this.#places.has(place.watcher);
-    return Math.max((this.#parts.nowMs() - beganMs) * REST, hasMoved ? 0 : PAUSE_MS);
+  /** Repeats the step until it finds nothing to do, or this turn's time is used. */
+  #repeat(step: () => boolean): void {
+    const untilMs = this.#parts.nowMs() + TURN_MS;
+    while (step()) if (this.#parts.nowMs() >= untilMs) return this.#turnSoon();
   }
 
-  #firstWithRoom(): Registration | null {
-    for (const place of this.#behind) if (place.watcher.hasRoom) return place;
-    return null;
+  #admitNext(): boolean {
+    const [stream] = this.#readyStreams;
+    if (stream === undefined) return false;
+    this.#readyStreams.delete(stream);
+    const [place] = this.#queueOfStream.get(stream) ?? [];
+    if (!place?.watcher.hasRoom || this.#history === null) return true;
+    this.#readyStreams.add(stream);
+    this.#detach(place);
+    this.#beginCatchUp(place, this.#history);
+    return true;
   }
 
-  /** Serves `first` together with all other lagging watchers of the same keys. */
-  #catchUp(first: Registration, history: KeyHistory): void {
-    const { next, from, end, watcher } = first;
-    if (next < history.compactedUpTo) return this.#lose(first, history.compactedUpTo);
-    const found = lookUp(history, watcher.range, next);
-    if (found === null) return this.#lose(first, null);
-    const served = [...this.#behind].filter(
-      (place) => place.from === from && place.end === end && place.next >= next && place.next <= found.upTo + 1,
-    );
-    const stopped = this.#tell(served, found.changes, history.versions);
-    for (const place of served) this.#moveOn(place, stopped.get(place) ?? found.upTo + 1, history);
+  #beginCatchUp(place: Registration, history: KeyHistory): void {
+    if (place.next < history.compactedUpTo) return this.#lose(place, history.compactedUpTo);
+    const changes = place.needsCursor ? null : fewChangesOf(place, history);
+    if (changes === null) {
+      place.needsCursor = true;
+      this.#cursors.add(place, place.next);
+      return this.#turnSoon();
+    }
+    const taking = new Set([place]);
+    this.#tell(taking, changes, history.versions);
+    if (taking.has(place)) this.#putInStep(place);
   }
 
-  #moveOn(place: Registration, next: number, history: KeyHistory): void {
-    place.next = next;
-    if (place.next <= history.revision || !this.#places.has(place.watcher)) return;
-    this.#behind.delete(place);
+  #advanceNext(): boolean {
+    const cursor = this.#cursors.pick();
+    const history = this.#history;
+    if (cursor === undefined || history === null) return false;
+    const { next, members } = cursor;
+    if (next < history.compactedUpTo) {
+      for (const place of members) this.#lose(place, history.compactedUpTo);
+      return true;
+    }
+    const upTo = isTooMuch(history, next, next)
+      ? this.#tellHugeRevision(cursor, history)
+      : this.#tellStep(cursor, history);
+    if (upTo < history.revision) this.#cursors.advance(cursor, upTo + 1);
+    else for (const place of members) this.#putInStep(place);
+    return true;
+  }
+
+  /** Like `#tellHugeRevision`, returns the last revision that it has read. */
+  #tellStep(cursor: Cursor<Registration>, history: KeyHistory): number {
+    const from = cursor.next;
+    let upTo = Math.min(history.revision, this.#cursors.limitOf(cursor) - 1, from + CHANGES_PER_STEP - 1);
+    while (upTo > from && history.byRevision.count(from, upTo, CHANGES_PER_STEP) > CHANGES_PER_STEP)
+      upTo = from + Math.floor((upTo - from) / 2);
+    const found = changesByRevision(history, cursor.ranges, { from, upTo, isOneStep: true });
+    for (const [{ members }, changes] of found.byGroup) this.#tell(members, changes, history.versions);
+    return found.upTo;
+  }
+
+  /** One revision may delete millions of keys. Each range reads only its own part of it. */
+  #tellHugeRevision({ next, ranges }: Cursor<Registration>, history: KeyHistory): number {
+    const limits = { from: next, upTo: next, maxChanges: MAX_CHANGES_AT_ONCE, maxVisits: Infinity };
+    for (const { members } of ranges.groups()) {
+      const [first] = members;
+      const changes = first && changesByKey(history, first.watcher.range, limits);
+      if (changes) this.#tell(members, changes, history.versions);
+      else for (const place of members) this.#lose(place, null);
+    }
+    return next;
+  }
+
+  #putInStep(place: Registration): void {
+    if (!this.#places.has(place.watcher)) return;
+    this.#cursors.delete(place);
+    place.isBehind = place.needsCursor = false;
     this.#inStep.add(place);
     place.watcher.onInStep();
   }
@@ -254,29 +308,14 @@ export class Watches {
   }
 }
 
-interface Found {
-  readonly changes: readonly KeyChange[];
-  /** The changes are complete up to this revision. */
-  readonly upTo: number;
+function isTooMuch({ byRevision }: KeyHistory, from: number, upTo: number): boolean {
+  return byRevision.count(from, upTo, MAX_CHANGES_AT_ONCE) > MAX_CHANGES_AT_ONCE;
 }
 
-/** Looks up as many revisions as fit the limit on changes; null if even one revision exceeds it. */
-function lookUp(history: KeyHistory, range: KeyRange, from: number): Found | null {
-  for (const revisions of REVISIONS_AT_ONCE) {
-    const upTo = Math.min(history.revision, from + revisions - 1);
-    const changes = history.changesIn(range, { from, upTo, atMost: CHANGES_AT_ONCE });
-    if (changes !== null) return { changes, upTo };
-  }
-  return null;
-}
-
-/** A piece never ends inside a revision. */
-function endOfPiece(changes: readonly KeyChange[], from: number, versions: Versions): number {
-  let bytes = 0;
-  for (let at = from; at < changes.length; at++) {
-    const { ref, key, revision } = changes[at] as KeyChange;
-    if (bytes >= PIECE_BYTES && revision !== changes[at - 1]?.revision) return at;
-    bytes += CHANGE_BYTES + key.length + versions.valueBytes(ref);
-  }
-  return changes.length;
+/** All that the watcher has missed, if its keys tell that at less cost than the revisions; otherwise null. */
+function fewChangesOf({ watcher, next: from }: Registration, history: KeyHistory): KeyChange[] | null {
+  const upTo = history.revision;
+  const missed = history.byRevision.count(from, upTo, BY_KEY.maxVisits * BY_KEY.missedPerVisit);
+  const maxVisits = Math.min(BY_KEY.minVisits + missed / BY_KEY.missedPerVisit, BY_KEY.maxVisits);
+  return changesByKey(history, watcher.range, { from, upTo, maxChanges: BY_KEY.maxChanges, maxVisits });
 }

@@ -1,0 +1,90 @@
+/**
+ * The positions in the history from which watchers catch up. All watchers at one revision share a cursor, and a cursor
+ * that reaches the next one merges with it, so the history is read once for all of them.
+ */
+import { RangeIndex, type TextRange } from './range-index.ts';
+
+export interface Cursor<Member extends TextRange> {
+  /** The first revision that has not been read for its members. */
+  next: number;
+  readonly members: Set<Member>;
+  readonly ranges: RangeIndex<Member>;
+}
+
+export class Cursors<Member extends TextRange> {
+  /** By ascending revision. Invariant: none is empty, and no two have the same revision. */
+  readonly #ascending: Cursor<Member>[] = [];
+  /** The one that has waited longest comes first. */
+  readonly #queue = new Set<Cursor<Member>>();
+  readonly #ofMember = new Map<Member, Cursor<Member>>();
+  #isOldestDue = false;
+
+  add(member: Member, next: number): void {
+    const at = this.#placeOf(next);
+    let cursor = this.#ascending[at];
+    if (cursor?.next !== next) {
+      cursor = { next, members: new Set(), ranges: new RangeIndex() };
+      this.#ascending.splice(at, 0, cursor);
+      this.#queue.add(cursor);
+    }
+    this.#join(cursor, member);
+  }
+
+  /** No effect on an unknown member. */
+  delete(member: Member): void {
+    const cursor = this.#ofMember.get(member);
+    if (cursor === undefined) return;
+    this.#ofMember.delete(member);
+    cursor.members.delete(member);
+    cursor.ranges.delete(member);
+    if (cursor.members.size > 0) return;
+    this.#ascending.splice(this.#placeOf(cursor.next), 1);
+    this.#queue.delete(cursor);
+  }
+
+  /**
+   * The cursor to advance now. Every second time it is the one furthest behind, which gathers the others on its way.
+   * Otherwise they take turns, so that a short resume does not wait for a long one.
+   */
+  pick(): Cursor<Member> | undefined {
+    this.#isOldestDue = !this.#isOldestDue;
+    const [cursor] = this.#isOldestDue ? this.#ascending : this.#queue;
+    if (cursor !== undefined && this.#queue.delete(cursor)) this.#queue.add(cursor);
+    return cursor;
+  }
+
+  /** The revision at which it meets the cursor ahead of it. It must not advance further at once. */
+  limitOf(cursor: Cursor<Member>): number {
+    return this.#ascending[this.#placeOf(cursor.next) + 1]?.next ?? Infinity;
+  }
+
+  /** No effect if all its members have left. */
+  advance(cursor: Cursor<Member>, next: number): void {
+    if (cursor.members.size === 0) return;
+    const at = this.#placeOf(cursor.next);
+    const ahead = this.#ascending[at + 1];
+    cursor.next = next;
+    if (ahead?.next !== next) return;
+    const [smaller, larger] = cursor.members.size < ahead.members.size ? [cursor, ahead] : [ahead, cursor];
+    for (const member of smaller.members) this.#join(larger, member);
+    this.#ascending.splice(at, 2, larger);
+    this.#queue.delete(smaller);
+  }
+
+  #join(cursor: Cursor<Member>, member: Member): void {
+    cursor.members.add(member);
+    cursor.ranges.add(member);
+    this.#ofMember.set(member, cursor);
+  }
+
+  /** The place of the first cursor that is not before `revision`. */
+  #placeOf(revision: number): number {
+    let low = 0;
+    for (let high = this.#ascending.length; low < high; ) {
+      const middle = (low + high) >>> 1;
+      if ((this.#ascending[middle] as Cursor<Member>).next < revision) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}

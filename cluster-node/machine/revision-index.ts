@@ -1,0 +1,154 @@
+/**
+ * The store's changes in the order of their revisions, so that watchers find what they missed without visiting the keys.
+ * A change takes eight bytes, outside the JavaScript heap.
+ *
+ * A page holds the changes of 1,024 consecutive revisions. A snapshot brings its versions key by key, so loading one only
+ * appends each to its page, and a page is sorted when it is first needed.
+ */
+import type { VersionRef, Versions } from './versions.ts';
+
+const PAGE_REVISIONS = 1024;
+const GROWTH = 1.25;
+/** A search that goes further than this into a revision is remembered. */
+const LONG_SEARCH = 256;
+
+interface Page {
+  refs: Float64Array;
+  length: number;
+  /** The revision of the last change; infinite while the page is unsorted. */
+  sortedUpTo: number;
+}
+
+export class RevisionIndex {
+  /** Earlier revisions are not indexed. */
+  keptFrom = 0;
+  /** Number of changes. */
+  size = 0;
+  /** How many changes have been sorted so far, for callers that limit their work. */
+  sorted = 0;
+  readonly #versions: Versions;
+  readonly #pages = new Map<number, Page>();
+  /** By revision, where the last search ended. The sweeper goes by ascending key, and so does a large deletion. */
+  readonly #lastFound = new Map<number, number>();
+
+  constructor(versions: Versions) {
+    this.#versions = versions;
+  }
+
+  /** The changes of one revision keep the order in which they are added. */
+  add(revision: number, ref: VersionRef): void {
+    if (revision < this.keptFrom) return;
+    let page = this.#pages.get(pageOf(revision));
+    if (page === undefined) {
+      page = { refs: new Float64Array(PAGE_REVISIONS), length: 0, sortedUpTo: 0 };
+      this.#pages.set(pageOf(revision), page);
+    }
+    if (page.length === page.refs.length) {
+      const full = page.refs;
+      page.refs = new Float64Array(Math.ceil(full.length * GROWTH) + 1);
+      page.refs.set(full);
+    }
+    page.refs[page.length++] = ref;
+    page.sortedUpTo = revision >= page.sortedUpTo ? revision : Infinity;
+    this.size++;
+  }
+
+  /** Swaps the two changes that were added last, which both have this revision. */
+  swapLast(revision: number): void {
+    const page = this.#pages.get(pageOf(revision));
+    page?.refs.subarray(page.length - 2, page.length).reverse();
+  }
+
+  /** The number of changes in these revisions, both inclusive. Counting may stop once it is above `atMost`. */
+  count(from: number, upTo: number, atMost: number): number {
+    let count = 0;
+    for (let number = pageOf(from); number <= pageOf(upTo) && count <= atMost; number++) {
+      const page = this.#pages.get(number);
+      if (page === undefined) continue;
+      count += number === pageOf(upTo) ? this.#placeOf(page, upTo + 1) : page.length;
+      if (number === pageOf(from)) count -= this.#placeOf(page, from);
+    }
+    return count;
+  }
+
+  /** Calls `look` with each change in these revisions, in order, until it returns false. */
+  forEach(from: number, upTo: number, look: (ref: VersionRef, revision: number) => boolean): void {
+    for (let number = pageOf(from); number <= pageOf(upTo); number++) {
+      const page = this.#pages.get(number);
+      if (page === undefined) continue;
+      for (let at = this.#placeOf(page, from); at < page.length; at++) {
+        const ref = page.refs[at] as VersionRef;
+        const revision = this.#versions.revision(ref);
+        if (revision > upTo || !look(ref, revision)) return;
+      }
+    }
+  }
+
+  /** Call this before a version is freed. `copy` takes its place; null: nothing does. */
+  replace(ref: VersionRef, copy: VersionRef | null): void {
+    const revision = this.#versions.revision(ref);
+    if (revision < this.keptFrom) return;
+    const page = this.#pages.get(pageOf(revision)) as Page;
+    const first = this.#placeOf(page, revision);
+    let at = page.refs.indexOf(ref, this.#lastFound.get(revision) ?? first);
+    if (at === -1) at = page.refs.indexOf(ref, first);
+    if (at === -1) throw new Error(`a change of revision ${revision} is not in the index`);
+    if (at - first > LONG_SEARCH) this.#lastFound.set(revision, at);
+    else this.#lastFound.delete(revision);
+    if (copy !== null) page.refs[at] = copy;
+    else {
+      page.refs.copyWithin(at, at + 1).fill(0, --page.length);
+      this.size--;
+    }
+  }
+
+  /** Call this before versions of earlier revisions are freed. */
+  dropBefore(revision: number): void {
+    if (revision <= this.keptFrom) return;
+    this.keptFrom = revision;
+    this.#lastFound.clear();
+    for (const [number, page] of this.#pages) {
+      if (number > pageOf(revision)) continue;
+      const dropped = number < pageOf(revision) ? page.length : this.#placeOf(page, revision);
+      if (dropped === page.length) this.#pages.delete(number);
+      else page.refs = page.refs.slice(dropped, page.length);
+      page.length -= dropped;
+      this.size -= dropped;
+    }
+  }
+
+  /** The place of the page's first change that is not before `revision`. */
+  #placeOf(page: Page, revision: number): number {
+    if (page.sortedUpTo === Infinity) this.#sort(page);
+    if (revision > page.sortedUpTo) return page.length;
+    let low = 0;
+    for (let high = page.length; low < high; ) {
+      const middle = (low + high) >>> 1;
+      if (this.#versions.revision(page.refs[middle] as VersionRef) < revision) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  /** A counting sort, which is stable. */
+  #sort(page: Page): void {
+    const { refs, length } = page;
+    const offsets = new Uint16Array(length);
+    const ends = new Uint32Array(PAGE_REVISIONS);
+    for (let at = 0; at < length; at++) {
+      const offset = this.#versions.revision(refs[at] as VersionRef) % PAGE_REVISIONS;
+      offsets[at] = offset;
+      (ends[offset] as number)++;
+    }
+    for (let offset = 1; offset < PAGE_REVISIONS; offset++) (ends[offset] as number) += ends[offset - 1] as number;
+    page.refs = new Float64Array(length);
+    for (let at = length - 1; at >= 0; at--)
+      page.refs[--(ends[offsets[at] as number] as number)] = refs[at] as VersionRef;
+    page.sortedUpTo = this.#versions.revision(page.refs[length - 1] as VersionRef);
+    this.sorted += length;
+  }
+}
+
+function pageOf(revision: number): number {
+  return Math.floor(revision / PAGE_REVISIONS);
+}
