@@ -12,7 +12,7 @@ import { Button } from '../ui/button.tsx';
 import { cn } from '../ui/class-names.ts';
 import { FailureNote } from '../ui/failure-note.tsx';
 import { plural } from '../words/format.ts';
-import { endedSteps, filledRatio } from './progress.ts';
+import { filledRatio } from './progress.ts';
 import { StepMark } from './step-mark.tsx';
 import { useWatching } from './watched.ts';
 
@@ -20,7 +20,7 @@ export function OperationProgress({ operation }: { operation: Operation }) {
   const now = useNow();
   useWatching(operation.operationId);
   const groups = groupByHost(operation.steps);
-  const done = endedSteps(operation.steps);
+  const done = operation.steps.filter(({ state }) => state === 'succeeded' || state === 'unchanged').length;
   const failures = operation.steps.flatMap((step) => (step.failure === null ? [] : [step.failure]));
   const shown =
     operation.failure === null
@@ -34,7 +34,8 @@ export function OperationProgress({ operation }: { operation: Operation }) {
           {operation.state}
         </span>
         <span className="ml-auto text-xs text-faint">
-          {operation.steps.length > 0 && `${done} of ${plural(operation.steps.length, 'step')} · `}
+          {/* No total: an operation may find further steps on its way. */}
+          {done > 0 && `${plural(done, 'step')} done · `}
           {formatDuration(Math.max(0, (operation.endedAtUnixMs ?? now) - operation.startedAtUnixMs))}
         </span>
         {isRunning(operation) && <StopButton operationId={operation.operationId} />}

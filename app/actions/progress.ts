@@ -12,9 +12,6 @@ const USUAL_STEPS: Partial<Record<Operation['kind'], number>> = { labUp: 30, clu
 /** Keyed by operation id, so that the dialog and the tray agree. */
 const shown = new Map<string, { done: number; ratio: number }>();
 
-export const endedSteps = (steps: readonly OperationStep[]): number =>
-  steps.filter(({ state }) => ended.has(state)).length;
-
 export function filledRatio({ operationId, kind, state, steps }: Operation): number {
   if (state !== 'pending' && state !== 'running') {
     shown.delete(operationId);

@@ -16,6 +16,7 @@ import { transferReport } from '../../operations/transfer.ts';
 import { type HostCall, loginFor } from '../../port/host-port.ts';
 import { isConnectionBroken } from '../../ssh/basics/ssh-error.ts';
 import { asNextStep, seeLog } from '../../status/advice.ts';
+import { counted } from '../../status/wording.ts';
 import type { NodeKeyFiles } from '../plan/desired.ts';
 import { isAlone, residueIn } from '../plan/gone.ts';
 import { type HostStep, targetOfStep } from '../plan/host-plan.ts';
@@ -102,7 +103,7 @@ export class HostApply {
     if (this.#wish.intent === 'gone') return;
     await this.#step('Check host', async () => {
       const { gathered, steps } = await this.#look();
-      const changes = steps.length === 0 ? 'nothing to do' : `${steps.length} changes`;
+      const changes = steps.length === 0 ? 'nothing to do' : counted(steps.length, 'change');
       return { state: 'succeeded', detail: `${gathered.facts.os}, ${gathered.facts.architecture}; ${changes}` };
     });
   }

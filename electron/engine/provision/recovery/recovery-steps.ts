@@ -44,6 +44,9 @@ import { sayKeptAccess } from './kept-access.ts';
 import { outdated } from './majority-lost.ts';
 import { findRemains, type Remains, rescuePath } from './remains.ts';
 
+const READ_AGAIN = { ...WHOLE, step: 'Read the disks again' };
+const BUILD = { ...WHOLE, step: 'Build the snapshot' };
+
 type Steps = Pick<Plan<ProvisioningParts>, 'steps' | 'outcome'>;
 
 /** Lets the hosts be checked and get their programs before there is a seed. It is never stored. */
@@ -64,6 +67,7 @@ export function beginningSteps(
   const { aim, check, upload, fence, begin } = generationSteps({
     command: { kind: 'recover', without: [...facts.without] },
     hosts: survivors.map(({ member, host }) => ({ hostId: member.hostId, name: host })),
+    place: cluster.place,
     needs: 'all',
     next: () => next,
     leftOut: facts.nodes.filter((node) => !survivors.includes(node) && mayRun(node)).map(({ member }) => member),
@@ -83,11 +87,13 @@ export function beginningSteps(
     { ...fence, says: `Stop ${names}, read the disks again, and build one snapshot from them on this computer.` },
     {
       title: 'Read the disks again',
+      rows: [READ_AGAIN],
       risk: 'none',
       run: async (work) => (remains = await readAgain(work, facts, isAllSaved)),
     },
     {
       title: 'Make the seed from the disks',
+      rows: [BUILD],
       risk: 'none',
       async run(work) {
         const salvaged = await buildSeed(work, remains);
@@ -182,7 +188,7 @@ async function readAgain(
   const { without } = before;
   const read = new Set(before.nodes.filter(({ trouble }) => trouble === null).map(({ member }) => member.nodeId));
   const look = { signal: run.signal, log, isStopped: true, asks: ({ nodeId }: StoredMember) => read.has(nodeId) };
-  const { remains } = await run.step({ ...WHOLE, step: 'Read the disks again' }, async () => {
+  const { remains } = await run.step(READ_AGAIN, async () => {
     const found = await findRemains(parts, before.cluster, { ...look, without });
     // The stop has replaced the notes on the disks with its own.
     const now = {
@@ -200,7 +206,7 @@ async function readAgain(
 
 async function buildSeed(work: ClusterWork, { plan }: Remains): Promise<Salvaged> {
   const { parts, run, log } = work;
-  const { salvaged } = await run.step({ ...WHOLE, step: 'Build the snapshot' }, async (report) => {
+  const { salvaged } = await run.step(BUILD, async (report) => {
     const made = await writeSalvaged(parts, { plan, to: nextSeedPath(work) }, { signal: run.signal, log, report });
     return { state: 'succeeded', detail: `up to slot ${made.slot}, ${formatBytes(made.bytes)}`, salvaged: made };
   });

@@ -18,7 +18,7 @@ import {
   type StoredHost,
   type StoredMember,
 } from '../../store/records.ts';
-import { stepName } from '../apply/host-apply.ts';
+import { hostStepsOf, stepName } from '../apply/host-apply.ts';
 import { allHosts } from '../rollout/all-hosts.ts';
 import { checkHosts } from '../rollout/hosts-away.ts';
 import * as phase from '../rollout/phases.ts';
@@ -28,6 +28,8 @@ import { reachNode } from '../salvage/read-folder.ts';
 import { fenceData, runOnNode } from './fence.ts';
 import { generationIdOfOrder, orderOf } from './order.ts';
 import { majorityOf } from '../../../../cluster-node/contract/configuration.ts';
+
+const BEGIN = { ...WHOLE, step: 'Begin the generation' };
 
 export interface NextGeneration extends Pick<Beginning, 'seed' | 'revision'> {
   /** The nodes that begin it. The other members become former members. Missing: all members. */
@@ -40,6 +42,7 @@ interface Reseed {
   readonly command: ReseedCommand;
   /** Those of the nodes that begin the generation. */
   readonly hosts: readonly Pick<StoredHost, 'hostId' | 'name'>[];
+  readonly place: StoredCluster['place'];
   readonly needs: 'all' | 'majority';
   /** Asked when a step's turn comes, so that earlier steps may have made the seed. */
   readonly next: () => NextGeneration;
@@ -53,7 +56,7 @@ export function nextSeedPath({ parts, cluster }: Pick<ClusterWork, 'parts' | 'cl
 }
 
 /** The steps up to the one that decides, in their order. Only the last two need the seed's file to be final. */
-export function generationSteps({ command, hosts, needs, next, leftOut = [] }: Reseed) {
+export function generationSteps({ command, hosts, place, needs, next, leftOut = [] }: Reseed) {
   let order: ReseedOrder | undefined;
   const orderIn = ({ parts, cluster }: Rollout) =>
     (order ??= orderOf(parts.store, cluster.clusterId, { command, nowUnixMs: parts.clock() }));
@@ -77,6 +80,8 @@ export function generationSteps({ command, hosts, needs, next, leftOut = [] }: R
     }),
     begin: onAllHosts('touchesData', {
       title: 'Store and record the next generation',
+      // With the hosts' rows of `startGeneration`, which follows.
+      rows: [BEGIN, ...rowsOn(hosts, ...hostStepsOf('present', place))],
       run: (rollout) => beginGeneration(rollout, orderIn(rollout), next()),
     }),
   };
@@ -91,9 +96,9 @@ export function startGeneration(says: Partial<Record<'setAside' | 'start' | 'ser
     saying(says.setAside, { ...phase.installFiles, risk: 'touchesData' }),
     saying(says.start, phase.startNodes),
     phase.verifyHosts,
-    phase.awaitQuorum,
+    { ...phase.awaitQuorum, rows: [{ ...WHOLE, step: 'Quorum' }] },
     // It is the first write, so it makes the generation supersede the one before.
-    saying(says.serve, phase.testWrite),
+    saying(says.serve, { ...phase.testWrite, rows: [{ ...WHOLE, step: 'Write and read' }] }),
     phase.noteServing,
   ];
 }
@@ -156,7 +161,7 @@ async function beginGeneration(rollout: Rollout, order: ReseedOrder, next: NextG
   const { parts, claim, run } = rollout;
   const { store } = parts;
   const { cluster, members } = await aim(rollout, order, next);
-  await run.step({ ...WHOLE, step: 'Begin the generation' }, async () => {
+  await run.step(BEGIN, async () => {
     store.transaction(() => {
       for (const member of store.listMembers(cluster.clusterId))
         store.putMember({ ...member, isLeaving: true, former: { hasStoodDown: false } });

@@ -31,6 +31,9 @@ import { highestRevision } from './highest-revision.ts';
 import { refusalsOf, warningsOf } from './objections.ts';
 import type { Source } from './source.ts';
 
+const READ = { ...WHOLE, step: 'Read the data to restore' };
+const FIND_HIGHEST = { ...WHOLE, step: 'Find the highest revision' };
+
 type Steps = Pick<Plan<ProvisioningParts>, 'steps' | 'checkConsent'>;
 
 export const restore: Change<RestoreOrder, RestoreFacts, ProvisioningParts> = {
@@ -102,13 +105,20 @@ function beginning({ revisionBump }: RestoreOrder, facts: RestoreFacts, accepted
     return made;
   };
   const command = source.command(revisionBump);
-  const { aim, check, upload, fence, begin } = generationSteps({ command, hosts, needs: 'majority', next });
+  const { aim, check, upload, fence, begin } = generationSteps({
+    command,
+    hosts,
+    place: cluster.place,
+    needs: 'majority',
+    next,
+  });
   const stop = { ...fence, says: `Stop ${nodes}. Clients get no answers until step 4.` };
   return {
     steps: [
       readRecord,
       onAllHosts('none', {
         title: 'Make the seed',
+        rows: [READ, FIND_HIGHEST],
         run: async (rollout) => (made = await makeSeed(rollout, source, revisionBump)),
       }),
       aim,
@@ -145,11 +155,11 @@ function startedNodes({ members, away }: RestoreFacts): string {
 
 export async function makeSeed(rollout: Rollout, source: Source, bump: number): Promise<NextGeneration> {
   const { run, log } = rollout;
-  const made = await run.step({ ...WHOLE, step: 'Read the data to restore' }, async (report) => {
+  const made = await run.step(READ, async (report) => {
     const { seed, revision } = await source.makeSeed(rollout, { log, report });
     return { state: 'succeeded', detail: `up to revision ${revision}`, seed, revision };
   });
-  const highest = await run.step({ ...WHOLE, step: 'Find the highest revision' }, async () => {
+  const highest = await run.step(FIND_HIGHEST, async () => {
     const { revision, from } = await highestRevision(rollout);
     return { state: 'succeeded', detail: `${revision}, ${from}`, revision };
   });
