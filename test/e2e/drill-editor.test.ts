@@ -49,6 +49,10 @@ describe.skipIf(!isBuilt || !hasChromium)('the drill editor', { timeout: 120_000
       .poll(() => page.getByTestId('drill-prediction').innerText(), PATIENCE)
       .toMatch(/Passed.*1\. wait 2 s/s);
     expect(await axeFinds(page)).toEqual([]);
+    await page.getByTestId('drill-run').click();
+    await expect.poll(() => page.getByRole('dialog').innerText(), PATIENCE).toMatch(/Run mine on .*1\. wait 2 s/s);
+    expect(await axeFinds(page)).toEqual([]);
+    await page.getByRole('button', { name: 'Cancel' }).click();
     await page.getByRole('link', { name: /^Nodes/ }).click();
     await editor.waitFor({ state: 'detached' });
     await openTab(page, 'Drills');

@@ -53,6 +53,17 @@ describe('a drill', { timeout: 240_000 }, () => {
     expect(await cluster.heldFaults()).toEqual([]);
   });
 
+  it('keeps the limit of its preview in the prediction and the verdict', async () => {
+    const text = drillOf(['wait: 100 ms'], 'expect: {write gap: 2 failovers}');
+    const latencies = { syncMs: 1000, roundTripMs: 1000, clientRoundTripMs: 1000 };
+    const { expects } = await cluster.client.drills.check(await cluster.orderOf(text, { latencies }));
+    const { expectations, prediction } = await cluster.run(text, { latencies });
+    const { wanted } = expectations.at(-1) ?? {};
+    expect(wanted).toMatch(/^2\d(\.\d)? s /);
+    expect(expects.at(-1)).toContain(wanted);
+    expect(prediction).toMatchObject({ expectations: expect.arrayContaining([expect.objectContaining({ wanted })]) });
+  });
+
   it('is not injected if a fault has no effect', async () => {
     const drill = drillOf(['kill: node-3, for: 5 min', 'mute: node-3, for: 1 s', 'wait: 1 s']);
     const { summary } = await cluster.run(drill, { mayStopWrites: true });

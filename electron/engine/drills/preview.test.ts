@@ -24,6 +24,14 @@ it.each(['wait: 11 s', 'heal: all', 'until: healthy'])('knows that a fault is ov
   expect(preview(drill(KILL, between, KILL)).stopsWrites).toBeNull();
 });
 
+it('says what each fault leaves of the quorum, and whether writes pause', () => {
+  const { effects } = preview(drill('isolate: follower, for: 20 s', 'wait: 1 s', KILL), { voters: 5 });
+  expect(effects?.map(({ text }) => text)).toEqual([
+    '4 of 5 voters keep working, and tolerate 1 further failure.',
+    'Writes pause until there is a new leader. 3 of 5 voters keep working, and tolerate no further failure.',
+  ]);
+});
+
 it('counts the outages that exist', () => {
   expect(preview(drill(KILL), { voters: 3, change: { 3: { sample: false } } }).stopsWrites).toContain('stops writes');
   expect(preview(drill(KILL), { voters: 3, change: { 3: { never: true } } }).stopsWrites).toContain('may stop writes');
