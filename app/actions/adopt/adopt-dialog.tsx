@@ -60,8 +60,8 @@ function Adopted({ adopted, added }: { adopted: Adoption; added: readonly string
       )}
       {!adopted.hasKey && (
         <p className="text-dim">
-          The key of its certificate authority is not on this console. You can watch, restart, fail over and destroy the
-          cluster. For everything else, export the keys on the other console and import them here.
+          The CA key is not on this console. You can watch, restart, fail over and destroy the cluster. For everything
+          else, export the keys on the other console and import them here.
         </p>
       )}
     </div>

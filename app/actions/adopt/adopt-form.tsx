@@ -58,7 +58,7 @@ export function AdoptForm(props: { fields: AdoptFields; onChange: (fields: Adopt
           />
         )}
         <TextField
-          label="Fingerprint of its certificate authority"
+          label="Fingerprint of its CA"
           placeholder="SHA256:…"
           hint="The other console shows it when it exports keys. If you leave this empty, Synod trusts the fingerprint that the hosts report."
           value={fields.authority}

@@ -26,7 +26,7 @@ export function AdoptionView({ found }: { found: Adoption }) {
         <Sentences
           tone="warning"
           items={[
-            'This console does not know the certificate authority yet. Compare the fingerprint with the other console before you take over.',
+            'This console does not know the CA yet. Compare the fingerprint with the other console before you take over.',
           ]}
         />
       )}
@@ -40,7 +40,7 @@ export function AdoptionView({ found }: { found: Adoption }) {
         <Fact term="last">
           "{last.title}" by {last.who}, {formatDateTime(last.startedAtUnixMs)}: {results[last.result]}
         </Fact>
-        <Fact term="authority">
+        <Fact term="CA">
           <span className="font-mono text-xs break-all">{found.authority}</span>{' '}
           <span className="text-dim">{found.isAuthorityKnown ? 'known here' : 'first seen here'}</span>
         </Fact>

@@ -5,10 +5,10 @@ import { SelectField } from '../../ui/field.tsx';
 import { formatDate } from '../../words/format.ts';
 
 /** No name of an intermediate has a space. */
-const OWN = 'own authority';
+const OWN = 'own CA';
 
 interface Props {
-  /** The name of an intermediate. null: the cluster's own authority. undefined: as before. */
+  /** The name of an intermediate. null: the cluster's own CA. undefined: as before. */
   readonly value: string | null | undefined;
   readonly onChange: (ca: string | null | undefined) => void;
   /** The cluster exists. */
@@ -30,7 +30,7 @@ export function CaChoice({ value, onChange, canKeep = false }: Props) {
         value={value === null ? OWN : (value ?? '')}
         options={[
           ...(canKeep ? [{ value: '', label: 'As before' }] : []),
-          { value: OWN, label: "The cluster's own authority" },
+          { value: OWN, label: "The cluster's own CA" },
           ...kept,
         ]}
         onChange={({ target }) => onChange(target.value === OWN ? null : target.value || undefined)}

@@ -122,7 +122,7 @@ export function CasDialog({ onClose }: { onClose: () => void }) {
           <TextField
             label="Subject"
             placeholder={`CN=Synod ${name || 'NAME'}`}
-            hint="Such as O=Example, CN=Orders CA. Have the request signed as a subordinate authority. The key stays here."
+            hint="Such as O=Example, CN=Orders CA. Have the request signed as a subordinate CA. The key stays here."
             value={subject}
             onChange={(event) => setSubject(event.target.value)}
           />

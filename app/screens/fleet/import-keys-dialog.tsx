@@ -22,7 +22,7 @@ export function ImportKeysDialog({ onClose }: { onClose: () => void }) {
       onClose={onClose}
       size="sm"
       title="Import keys"
-      description="Imports the key of a cluster's certificate authority that another console exported. The cluster can be taken over before or after."
+      description="Imports a cluster's CA key that another console exported. The cluster can be taken over before or after."
       verb="Import"
       runsOnEnter
       order={sealed === null || passphrase === '' ? null : { sealed, passphrase }}
@@ -32,7 +32,7 @@ export function ImportKeysDialog({ onClose }: { onClose: () => void }) {
       }}
       result={(imported) => (
         <div className="grid gap-2" data-testid="imported">
-          <p>This console now has the key of {imported.name}. Fingerprint of its certificate authority:</p>
+          <p>This console now has the key of {imported.name}. Fingerprint of its CA:</p>
           <p className="rounded-md bg-bg px-3 py-2 font-mono text-xs break-all">{imported.authority}</p>
         </div>
       )}

@@ -8,7 +8,7 @@ import { FailureNote } from '../../../ui/failure-note.tsx';
 import { TextField } from '../../../ui/field.tsx';
 import { saveFile } from '../../../ui/save-file.ts';
 
-/** Exports the key of the cluster's certificate authority. The passphrase is deleted from the form when it is sent. */
+/** Exports the CA key. The passphrase is deleted from the form when it is sent. */
 export function ExportKeysDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () => void }) {
   const [passphrase, setPassphrase] = useState('');
   const [again, setAgain] = useState('');
@@ -28,7 +28,7 @@ export function ExportKeysDialog({ cluster, onClose }: { cluster: ClusterView; o
     <ChangeDialog
       onClose={onClose}
       title={`Export the keys of ${cluster.name}`}
-      description="For another console, or in case this computer is lost. With the key of the certificate authority it can change and add nodes, and sign records. The file also has the key of the cluster's intermediate, if there is one."
+      description="For another console, or in case this computer is lost. With the CA key it can change and add nodes, and sign records. The file also has the key of the cluster's intermediate, if there is one."
       verb="Export"
       runsOnEnter
       order={ready ? { clusterId, passphrase } : null}
@@ -43,7 +43,7 @@ export function ExportKeysDialog({ cluster, onClose }: { cluster: ClusterView; o
             Save the encrypted file and keep it away from this computer. Another console imports it with the passphrase.
           </p>
           <p className="text-dim">
-            Fingerprint of the certificate authority. Compare it on the other console before taking over the cluster:
+            Fingerprint of the CA. Compare it on the other console before taking over the cluster:
           </p>
           <p className="rounded-md bg-bg px-3 py-2 font-mono text-xs break-all">{exported.authority}</p>
           <FailureNote failure={noting.error} />

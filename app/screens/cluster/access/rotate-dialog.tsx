@@ -4,6 +4,7 @@ import { consentToRestarts } from '../../../../electron/contract/consent.ts';
 import { CaChoice } from '../../../actions/cas/ca-choice.tsx';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import type { ClusterDialogProps } from '../../../actions/requests.ts';
+import { formatRoute } from '../../../route/route.ts';
 import { calls } from '../../../state/calls.ts';
 import { CheckField } from '../../../ui/check-field.tsx';
 import { Fold } from '../../../ui/fold.tsx';
@@ -44,8 +45,8 @@ function Renew(props: ClusterDialogProps) {
         onChange={setClients}
       />
       <CheckField
-        label="Replace the certificate authority too"
-        hint="Certificates of the old authority are refused afterwards, so clients need new files."
+        label="Replace the CA too"
+        hint="Certificates of the old CA are refused afterwards, so clients need new files."
         checked={authority}
         onChange={(checked) => {
           setAuthority(checked);
@@ -53,7 +54,7 @@ function Renew(props: ClusterDialogProps) {
         }}
       />
       <CheckField
-        label="Pause while both authorities are trusted"
+        label="Pause while both CAs are trusted"
         hint="Give clients their new files during the pause. Then finish the replacement here."
         checked={hold}
         disabled={!authority}
@@ -69,16 +70,23 @@ function Finish({ isHeld, ...props }: ClusterDialogProps & { isHeld: boolean }) 
   return (
     <Rotation
       {...props}
-      title={`Finish replacing the authority of ${props.cluster.name}`}
+      title={`Finish replacing the CA of ${props.cluster.name}`}
       verb={finish ? 'Finish' : 'Update the hosts only'}
       order={{ authority: isHeld, hold: isHeld && !finish, finish }}
     >
       <p>
-        The nodes trust the old and the new authority, so clients work with old and with new files. The tab “Access”
-        shows where the new ones are.
+        The nodes trust the old and the new CA, so clients work with old and with new files. The new ones are under{' '}
+        <a
+          className="text-accent underline"
+          href={formatRoute({ screen: 'cluster', clusterId: props.cluster.clusterId, tab: 'access' })}
+          onClick={props.onClose}
+        >
+          Access
+        </a>
+        .
       </p>
       <CheckField
-        label="All clients have their new files: stop trusting the old authority"
+        label="All clients have their new files: stop trusting the old CA"
         hint="Clients with old files are refused afterwards. Without this, only hosts that were left out are brought up to date."
         checked={finish}
         onChange={setFinish}
@@ -92,14 +100,14 @@ function ReplaceLost(props: ClusterDialogProps) {
   return (
     <Rotation
       {...props}
-      title={`Give ${name} a new authority`}
-      verb="Put a new authority in place"
+      title={`Give ${name} a new CA`}
+      verb="Put a new CA in place"
       confirm={{ name }}
       order={{ authority: true, hold: false }}
     >
       <p>
-        The key of its certificate authority is not on this computer. If another console or a file has it, import it
-        instead. Otherwise the nodes get a new authority beside the old one, and clients keep working with their files.
+        The CA key is not on this computer. If another console or a file has it, import it instead. Otherwise the nodes
+        get a new CA beside the old one, and clients keep working with their files.
       </p>
       <Sentences
         items={['Other consoles must take the cluster over again. The audit log records this.']}
@@ -135,16 +143,11 @@ function Rotation(
       {children}
       <Fold title="Company CA" testId="ca-of-rotation">
         <CaChoice canKeep value={ca} onChange={setCa} />
-        <p className="mt-1 text-xs text-faint">
-          Under another root, replace the certificate authority too, because clients must move.
-        </p>
+        <p className="mt-1 text-xs text-faint">Under another root, replace the CA too, because clients must move.</p>
       </Fold>
       {isEarlier && (
         <>
-          <p>
-            Its nodes are of an earlier release and need a restart at each stage: after expiry all at once, else in
-            turn.
-          </p>
+          <p>Its nodes are older and need a restart at each stage: all at once after expiry, otherwise one by one.</p>
           <InTurn cluster={cluster} />
         </>
       )}

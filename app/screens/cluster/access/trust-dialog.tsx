@@ -11,9 +11,9 @@ import { Objections } from '../../../ui/objections.tsx';
 export type TrustWish = TrustChange | 'addClientCa' | 'revoke';
 
 const words: Readonly<Record<TrustChange['kind'] | Extract<TrustWish, string>, [title: string, verb: string]>> = {
-  addClientCa: ['Trust a further authority', 'Trust it'],
-  clientCaAdd: ['Trust a further authority', 'Trust it'],
-  clientCaRemove: ['Stop trusting an authority', 'Stop trusting it'],
+  addClientCa: ['Trust a further CA', 'Trust it'],
+  clientCaAdd: ['Trust a further CA', 'Trust it'],
+  clientCaRemove: ['Stop trusting a CA', 'Stop trusting it'],
   revoke: ['Revoke a certificate', 'Revoke'],
   revokeFile: ['Revoke a certificate', 'Revoke'],
   revokeSerial: ['Revoke a certificate', 'Revoke'],
@@ -49,8 +49,8 @@ export function TrustDialog({ cluster, wish, onClose }: ClusterDialogProps & { w
       {wish === 'addClientCa' && (
         <CertificateFilesField
           multiple
-          label="The authority's certificate"
-          hint="Of a chain, only the lowest authority is trusted."
+          label="The CA's certificate"
+          hint="Of a chain, only the lowest CA is trusted."
           onChange={setFiles}
         />
       )}

@@ -64,10 +64,10 @@ export function ClusterFormView({ form, hosts }: { form: ClusterForm; hosts: rea
           <CaChoice value={fields.ca} onChange={(ca) => set({ ca: ca ?? null })} />
           <CertificateFilesField
             multiple
-            label="Further authorities, whose clients are admitted"
+            label="Further CAs, whose clients are admitted"
             hint={
               fields.clientCas.length === 0
-                ? 'Of a chain, only the lowest authority is trusted.'
+                ? 'Of a chain, only the lowest CA is trusted.'
                 : `Files chosen: ${fields.clientCas.length}.`
             }
             onChange={(clientCas) => set({ clientCas })}
