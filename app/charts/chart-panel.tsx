@@ -52,13 +52,13 @@ export function ChartPanel({ subject, series, clusterId, legend, children }: Cha
   const about = useMemo(() => ({ subject, faults }), [subject, faults]);
   return (
     <RecordingContext value={recording}>
-      <section aria-label="Over time" className="surface" data-testid="charts">
+      <section aria-label="Over time" className="surface flex flex-col" data-testid="charts">
         <div className="sticky top-(--status-height) z-20 rounded-t-lg border-b border-line bg-panel">
           <TimeBar choice={choice} clusterId={clusterId} legend={legend} isKnown={recording !== null} latest={latest} />
           <TimeAxis />
           {inquiry?.scrubber}
         </div>
-        <div className="relative">
+        <div className="relative flex flex-1 flex-col">
           {known !== null && <Marks recording={known} faults={faults} clusterId={clusterId} />}
           {recording?.notice && (
             <p role="alert" className="relative border-b border-line bg-warnwash px-3.5 py-1.5 text-warn">

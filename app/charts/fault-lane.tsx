@@ -13,7 +13,7 @@ export function FaultLane({ faults }: { faults: readonly FaultPeriod[] }) {
   const at = useStore(pointedAt) ?? toUnixMs;
   const holding = shown.filter((period) => period.fromUnixMs <= at && (period.toUnixMs ?? at) >= at);
   return (
-    <div className={`${panelColumns} relative pb-2`} data-testid="fault-lane">
+    <div className={`${panelColumns} relative pb-1.5`} data-testid="fault-lane">
       <span className="flex items-baseline justify-between gap-2 px-3.5 pt-2 text-xs">
         <h3 className="font-semibold text-dim">Faults</h3>
         <span className={holding.length > 0 ? 'font-medium text-fault' : 'text-faint'}>

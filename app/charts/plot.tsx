@@ -6,7 +6,7 @@ import type { ChartLine } from './chart-line.ts';
 import { PlotLines } from './plot-lines.tsx';
 
 const margin = { top: 10, right: 0, bottom: 10, left: 0 };
-const whole = { width: '100%', height: '100%' };
+const whole = { position: 'absolute', width: '100%', height: '100%' } as const;
 
 interface PlotProps {
   lines: readonly ChartLine[];

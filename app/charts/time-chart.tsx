@@ -23,6 +23,8 @@ export interface TimeChartProps {
   whole?: boolean;
   /** `format` includes the unit: "61 %". */
   saysUnit?: boolean;
+  /** As low as its figures allow, unless the panel has height to spare. */
+  isLow?: boolean;
   /** Computes the drawn rows from the recorded ones. Must be the same function on each render. */
   derive?: (rows: readonly Row[]) => readonly Row[];
 }
@@ -52,9 +54,13 @@ export const TimeChart = memo(function TimeChart(props: TimeChartProps) {
       <EarlierContext value={earlier}>
         <figure
           aria-label={summary(props, recording.rows.at(-1))}
-          className={cn(panelColumns, 'relative min-h-24 border-t border-line min-[1700px]:min-h-28')}
+          className={cn(
+            panelColumns,
+            'relative grow border-t border-line',
+            !props.isLow && 'min-h-24 min-[1700px]:min-h-28',
+          )}
         >
-          <div className="flex flex-col gap-1 py-2 pl-3.5">
+          <div className={cn('flex flex-col pl-3.5', props.isLow ? 'py-1' : 'gap-1 py-2')}>
             <div className="flex items-center gap-1.5 pr-1">
               <h3 className="text-xs font-semibold whitespace-nowrap text-dim">{title}</h3>
               {props.saysUnit !== true && <span className="truncate text-2xs text-faint">{unit}</span>}

@@ -7,6 +7,11 @@ import { formatClock } from '../words/format.ts';
 import { freshnessOf } from '../words/freshness.ts';
 import { fleet } from './fleet.ts';
 
+/** A busy host leaves the engine's level alone, because scripts rely on that. On a screen it is not green. */
+export function shownLevel({ level, overload }: ClusterView['health']): ClusterView['health']['level'] {
+  return level === 'ok' && overload !== undefined ? 'warn' : level;
+}
+
 export function useHealth(cluster: ClusterView): ClusterView['health'] {
   const reached = useEngineReached();
   const knownAt = useStore(fleet, (value) => value?.atUnixMs ?? 0);
@@ -14,7 +19,7 @@ export function useHealth(cluster: ClusterView): ClusterView['health'] {
   return useMemo(
     () =>
       reached
-        ? health
+        ? { ...health, level: shownLevel(health) }
         : {
             level: 'unknown',
             headline: 'Unknown: the engine does not answer.',

@@ -58,7 +58,11 @@ export function App() {
         <Sidebar route={route} />
         <div className="flex min-h-0 min-w-0 flex-col">
           <ConnectionNotice />
-          <main id="main" tabIndex={-1} className="relative min-h-0 flex-1 overflow-y-auto outline-none">
+          <main
+            id="main"
+            tabIndex={-1}
+            className="relative min-h-0 flex-1 overflow-y-auto outline-none [container-type:size]"
+          >
             <ErrorBoundary key={subjectOf(shown)} place={shown}>
               <Screen route={shown} />
             </ErrorBoundary>

@@ -1,6 +1,7 @@
 import { Keyboard, Monitor, Moon, Search, Settings, Sun } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { fleet } from '../live/fleet.ts';
+import { shownLevel } from '../live/shown-health.ts';
 import { formatRoute, type Route } from '../route/route.ts';
 import { useLinkAtTime } from '../route/router.ts';
 import { useEngineReached } from '../state/connection.ts';
@@ -77,7 +78,7 @@ export function Sidebar({ route }: { route: Route }) {
           current={route.screen === 'cluster' && route.clusterId === cluster.clusterId}
         >
           <span className="flex min-w-0 items-center gap-2">
-            <HealthIcon level={reached ? cluster.health.level : 'unknown'} className="size-3.5" />
+            <HealthIcon level={reached ? shownLevel(cluster.health) : 'unknown'} className="size-3.5" />
             <span className="truncate">{cluster.name}</span>
           </span>
           <span className="text-xs text-faint">{cluster.nodes.length}</span>

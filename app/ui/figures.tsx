@@ -45,11 +45,11 @@ export function Countdown({ to, className }: { to: number; className?: string })
   return <span className={cn('font-mono', className)}>{formatCountdown(to - now)}</span>;
 }
 
-/** A percentage with a bar. From `warnFrom` (in [0, 1]) on, it is highlighted. */
-export function Share({ ratio, at, warnFrom = 0.8 }: { ratio: number | null; at: number | null; warnFrom?: number }) {
+/** A percentage with a bar. `isHigh`: it is highlighted. */
+export function Share({ ratio, at, isHigh = false }: { ratio: number | null; at: number | null; isHigh?: boolean }) {
   const isFresh = useAtNow((now) => freshnessOf(at, now) === 'fresh');
   if (ratio === null || at === null) return <Unknown />;
-  const high = isFresh && ratio >= warnFrom;
+  const high = isFresh && isHigh;
   return (
     <span className={cn('inline-flex items-center gap-2 whitespace-nowrap', !isFresh && 'text-faint')}>
       <span aria-hidden className="h-1.5 w-10 overflow-hidden rounded-full bg-raise">

@@ -39,14 +39,27 @@ export function KeyFigure(props: {
   note?: string;
   /** The figure shows trouble. */
   tone?: 'warn' | 'bad' | undefined;
-  /** A small chart or a button. */
-  below?: ReactNode;
+  /** The page that says more. */
+  href?: string;
   children: ReactNode;
 }) {
-  const { term, note = '', tone, below, children } = props;
+  const { term, note = '', tone, href, children } = props;
   return (
-    <div className={cn('bg-panel px-3.5 pt-2 pb-2.5', below === undefined ? 'flex-auto' : 'min-w-44 flex-1')}>
-      <dt className="text-2xs whitespace-nowrap text-faint">{term}</dt>
+    <div
+      className={cn(
+        'relative bg-panel px-3.5 py-2',
+        href === undefined ? 'flex-auto' : 'min-w-max flex-1 hover:bg-raise',
+      )}
+    >
+      <dt className="text-2xs whitespace-nowrap text-faint">
+        {href === undefined ? (
+          term
+        ) : (
+          <a href={href} className="after:absolute after:inset-0">
+            {term}
+          </a>
+        )}
+      </dt>
       <dd className="mt-0.5 flex flex-wrap items-baseline gap-x-1.5">
         {children === null ? (
           <Unknown />
@@ -65,7 +78,6 @@ export function KeyFigure(props: {
           </>
         )}
       </dd>
-      {below !== undefined && <dd className="mt-1 grid h-9 items-end">{below}</dd>}
     </div>
   );
 }

@@ -6,9 +6,7 @@ const node = (pendingRequests: number, unsyncedRecords = 0) => ({
 });
 
 it('is idle only if nothing waits, and unknown if no node reports', () => {
-  expect(unmeasured([node(0), node(0)], 'commit')).toBe('idle');
-  expect(unmeasured([node(0), node(10)], 'commit')).toBe('waiting');
-  expect(unmeasured([node(10)], 'fsync')).toBe('idle');
-  expect(unmeasured([node(0, 3)], 'fsync')).toBe('waiting');
-  expect(unmeasured([], 'commit')).toBeNull();
+  expect(unmeasured([node(10)])).toBe('idle');
+  expect(unmeasured([node(0, 3)])).toBe('waiting');
+  expect(unmeasured([])).toBeNull();
 });

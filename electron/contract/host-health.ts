@@ -14,7 +14,7 @@ export const healthReasonSchema = z.object({
   /** Such as "disk /srv/data", "memory" or "drive /dev/sda". */
   subject: z.string(),
   /** The figure of the host's row that it is about. */
-  figure: z.literal('clockOffset').optional().catch(undefined),
+  figure: z.enum(['clockOffset', 'cpu', 'memory', 'diskSpace']).optional().catch(undefined),
   text: z.string(),
   nextStep: z.string(),
 });

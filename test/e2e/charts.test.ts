@@ -11,7 +11,7 @@ const app = join(root, 'dist/app');
 const runs = hasChromium && existsSync(join(app, 'index.html'));
 const PATIENCE = { timeout: 20_000 };
 /** These never look the same a second later. */
-const moving = ['CPU', 'Commit latency', 'Writes', 'fsync latency'];
+const moving = ['CPU', 'Commit latency', 'Writes', 'Disk sync'];
 
 describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
   let engine: Awaited<ReturnType<typeof serveFakeEngine>>;
@@ -34,7 +34,9 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
   const at = (id: string) => page.getByTestId(id);
 
   it('are at rest while they are out of sight', async () => {
-    const [first, last] = [/^Calls, per second/, 'Disk used'].map((title) => page.getByRole('figure', { name: title }));
+    const [first, last] = [/^Requests, per second/, 'Disk used'].map((title) =>
+      page.getByRole('figure', { name: title }),
+    );
     const isDrawn = (chart: typeof first) => chart?.locator('.recharts-yAxis').count();
     await first?.scrollIntoViewIfNeeded();
     await expect.poll(() => isDrawn(first), PATIENCE).toBe(1);

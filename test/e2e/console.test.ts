@@ -161,7 +161,7 @@ describe.skipIf(!runs)('the console', () => {
 
   it('shows how much of the quota is used, and an alarm until a click or a command disarms it', async () => {
     await tab('Overview').click();
-    await shown(console.page.getByLabel('Service'), /Quota used\s+\d+ %\s+of [\d.]+ [MG]iB/);
+    await shown(console.page.getByLabel('Figures', { exact: true }), /Quota used\s+\d+ %\s+of [\d.]+ [MG]iB/);
     const [client] = clientsOf(reach) as [EtcdClient];
     onTestFinished(() => client.close());
     const arm = () =>
@@ -276,7 +276,7 @@ describe.skipIf(!runs)('the console', () => {
       await expect.poll(conditions).toEqual(nodeNames.map(() => 'unknown'));
       expectQuick('from there to unknown nodes', performance.now() - unknownAtMs, { limitMs: 5000 });
       await tab('Fleet').first().click();
-      await shown(at('cluster-card'), /believed leader\s+unknown\s+ballot\s+unknown\s+writes\s+unknown/);
+      await shown(at('cluster-card'), /leader\s+unknown\s+ballot\s+unknown\s+writes\s+unknown/);
     } finally {
       command.process.kill('SIGCONT');
     }

@@ -41,7 +41,8 @@ it('leads from a missing key to an exported one', { timeout: 240_000 }, async ({
     .getByRole('link', { name: /orders/ })
     .first()
     .click();
-  await shown.at('keys-notice').getByRole('link', { name: 'New authority…' }).click();
+  await shown.at('tips').click();
+  await shown.button('New CA…').click();
   await shown.shown(dialog, /clients keep working with their files/);
   expect(await shown.at('work-run').isDisabled()).toBe(true);
   await dialog.getByLabel('Type orders to confirm').fill('orders');
@@ -51,6 +52,7 @@ it('leads from a missing key to an exported one', { timeout: 240_000 }, async ({
   await shown.closeDialog();
   expect(await admitted(old)).toEqual([true]);
 
+  await shown.tab('Access');
   await shown.at('maintain-rotate').click();
   await dialog.getByLabel(/All clients have their new files/).check();
   await shown.at('work-run').click();
@@ -59,8 +61,8 @@ it('leads from a missing key to an exported one', { timeout: 240_000 }, async ({
   expect(await admitted(old)).toEqual([false]);
 
   await shown.tab('Overview');
-  await shown.shown(shown.at('keys-notice'), /only copy/);
-  await shown.at('keys-notice').getByRole('link', { name: 'Export the key…' }).click();
+  await shown.at('tips').click();
+  await shown.button('Export the CA key…').click();
   for (const label of ['Passphrase for the file', 'Repeat the passphrase'])
     await dialog.getByLabel(label).fill('correct horse battery');
   await dialog.getByRole('button', { name: 'Export', exact: true }).click();
@@ -68,7 +70,6 @@ it('leads from a missing key to an exported one', { timeout: 240_000 }, async ({
   expect((await next.client.fleet.get()).clusters[0]?.keys?.authorityKey).toBe('onlyHere');
   await shown.button('I have the file').click();
   await shown.at('exported').waitFor({ state: 'detached' });
-  await shown.tab('Overview');
-  await expect.poll(() => shown.at('keys-notice').count(), { timeout: 30_000 }).toBe(0);
+  await expect.poll(() => page.locator('main').getByText('only copy').count(), { timeout: 30_000 }).toBe(0);
   expect(shown.complaints).toEqual([]);
 });

@@ -12,7 +12,7 @@ import { startWrites } from './writes.ts';
 
 const folder = process.argv[2] ?? join(root, 'dist/screenshots');
 const looks = (['dark', 'light'] as const).flatMap((colorScheme) =>
-  [1280, 1920].map((width) => ({ colorScheme, width, height: width === 1280 ? 900 : 1200 })),
+  [1280, 1920].map((width) => ({ colorScheme, width, height: width === 1280 ? 800 : 1200 })),
 );
 
 mkdirSync(folder, { recursive: true });
@@ -41,10 +41,12 @@ try {
   await picture(page, 'host-hardware');
   await page.getByRole('link', { name: /^Fleet/ }).click();
   await page.getByTestId('cluster-card').click();
+  await openTab(page, 'Backups');
   await page.getByRole('button', { name: 'Take a backup…' }).click();
   await page.getByTestId('work-run').click();
   await page.getByTestId('verified').waitFor();
   await page.keyboard.press('Escape');
+  await openTab(page, 'Overview');
   await picture(page, 'overview');
   const tab = (name: RegExp) => page.getByRole('link', { name }).first();
   await tab(/^Nodes/).click();

@@ -260,7 +260,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     await shown(page.getByTestId('preview-run'), /^Start node-1, node-2 and node-3$/);
     await closePopup();
     // Beside the band the card is a link still; it covers what stands on it.
-    await page.getByTestId('cluster-card').getByText('believed leader').click({ force: true });
+    await page.getByTestId('cluster-card').getByRole('term').first().click({ force: true });
     await isAt(`${cluster}/overview`);
   });
 
@@ -290,6 +290,17 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
       expect(await page.evaluate('document.documentElement.scrollHeight - innerHeight'), screen).toBe(0);
     }
     await page.setViewportSize({ width: 1280, height: 900 });
+  });
+
+  it('fits the overview of five nodes and its three charts into 1280 x 800, and previews a partition from there', async () => {
+    await page.setViewportSize({ width: 1280, height: 800 });
+    await page.goto(`${engine.url}/${cluster}/overview`);
+    await expect.poll(() => page.locator('.recharts-yAxis').count(), PATIENCE).toBe(3);
+    expect(await page.evaluate("document.querySelector('main').scrollHeight")).toBe(800);
+    await page.getByRole('button', { name: 'Partition' }).click();
+    await page.getByRole('menuitem', { name: 'Isolate node-4' }).click();
+    await shown(page.getByRole('dialog'), /Isolate node-4/);
+    await closePopup();
   });
 
   it('keeps theme and times when it is loaded anew', async () => {

@@ -4,6 +4,7 @@ import { listed } from '../../../cluster-node/contract/wording.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import type { Remedy } from '../../../electron/contract/remedies.ts';
 import { isHolding } from '../../live/fault-state.ts';
+import { goTo } from '../../route/router.ts';
 import { type Way, waysOf } from '../remedy-ways.ts';
 import { ask } from '../requests.ts';
 import { isTrialDown } from './restart-trial.tsx';
@@ -38,6 +39,16 @@ export function nextMoveOf(cluster: ClusterView): NextMove {
     ...(isOfChange ? changeWays(cluster) : marked(remedies, cluster).slice(0, MOST_WAYS)),
     ...marked(always, cluster),
   ];
+  const { overload } = health;
+  if (overload && health.level === 'ok' && !wayOut && !change && ways.length === 0) {
+    const run = () => goTo({ screen: 'host', hostId: overload.hostIds[0] ?? '', tab: 'overview' });
+    const way = {
+      label: overload.hostIds.length === 1 ? 'Go to the host' : 'Go to the first host',
+      run,
+      testId: 'busy-host',
+    };
+    return { cause: overload.text, nextStep: overload.nextStep, ways: [way], runbook: undefined };
+  }
   return {
     cause: causeOf(diagnoses.map(({ cause }) => cause)),
     nextStep: wayOut?.nextStep ?? null,

@@ -55,7 +55,7 @@ export function linesOf(members: readonly ChartedMember[], clusterId: string) {
   return {
     calls: [ofCluster('callsPerSecond', 'cluster', 'accent')],
     errors: [
-      ofCluster('failedCallsPerSecond', 'calls', 'bad'),
+      ofCluster('failedCallsPerSecond', 'requests', 'bad'),
       ofCluster('refusedHandshakesPerSecond', 'handshakes', 'warn'),
     ],
     latency: counted(percentiles('callP99Ms', 'callP50Ms')),
@@ -66,6 +66,8 @@ export function linesOf(members: readonly ChartedMember[], clusterId: string) {
     writes: [ofCluster('writesPerSecond', 'cluster', 'accent')],
     commit: percentiles('commitP99Ms', 'commitP50Ms'),
     fsync: percentiles('fsyncP99Ms', 'fsyncP50Ms'),
+    sync: ofNodes('fsyncP99Ms'),
+    progress: ofNodes('decidedUpTo'),
     behind: ofNodes('decidedUpTo').map((line) => ({ ...line, series: behindKey(line.series) })),
     data: ofNodes('dataBytes'),
     disk: ofHosts('diskUsedRatio'),
@@ -110,4 +112,13 @@ export function withLag(rows: readonly Row[]): readonly Row[] {
     ]),
   );
   return rowsOf({ atUnixMs: rows.map(({ t }) => t), series });
+}
+
+/** Counts slots from the lowest one of the period. On an axis from slot 0, every line of an old cluster would be flat. */
+export function fromLowestSlot(rows: readonly Row[]): readonly Row[] {
+  const keys = Object.keys(rows.at(-1)?.columns ?? {}).filter((key) => key.endsWith(DECIDED));
+  const columns = keys.map((key) => [key, rows.map((row) => figureAt(row, key))] as const);
+  const lowest = Math.min(...columns.map(([, slots]) => Math.min(...slots.filter((slot) => slot !== null))));
+  const series = columns.map(([key, slots]) => [key, slots.map((slot) => (slot === null ? null : slot - lowest))]);
+  return rowsOf({ atUnixMs: rows.map(({ t }) => t), series: Object.fromEntries(series) });
 }

@@ -6,9 +6,14 @@ import { LeaderRibbon } from '../leader-ribbon.tsx';
 import { figureAt, type Row, rowAt } from '../../live/rows.ts';
 import { useStore } from '../../state/store.ts';
 import { cn } from '../../ui/class-names.ts';
+import { etcdNames } from '../../words/etcd-names.ts';
 import type { ChartedMember } from './chart-lines.ts';
 
-export const LeaderLanes = memo(function LeaderLanes(props: { clusterId: string; members: readonly ChartedMember[] }) {
+export const LeaderLanes = memo(function LeaderLanes(props: {
+  clusterId: string;
+  members: readonly ChartedMember[];
+  withNodes?: boolean;
+}) {
   const { clusterId, members } = props;
   const { rows } = useShownRecording();
   const nameOf = (memberSlot: number) =>
@@ -19,20 +24,23 @@ export const LeaderLanes = memo(function LeaderLanes(props: { clusterId: string;
     return leader === 0 ? 'no leader' : `${nameOf(leader)}${ballot === null ? '' : ` · ${formatBallot(ballot)}`}`;
   };
   return (
-    <figure aria-label="Leader and ballot" className={cn(panelColumns, 'relative items-center gap-y-[3px] pb-2.5')}>
+    <figure aria-label="Leader and ballot" className={cn(panelColumns, 'relative items-center gap-y-[3px] pb-2')}>
       <figcaption className="flex items-baseline justify-between gap-2 px-3.5 text-xs">
-        <h3 className="font-semibold text-dim">Leader</h3>
+        <h3 className="font-semibold text-dim" title={`Leader and ballot. ${etcdNames.ballot}`}>
+          Leader
+        </h3>
         <Reign rows={rows} nameOf={reignOf} />
       </figcaption>
       <LeaderRibbon series={`${clusterId}/leader`} className="h-[18px]" label={(_, at) => reignOf(rowAt(rows, at))} />
       <span />
-      {members.map((member) => (
-        <div key={member.nodeId} className="contents">
-          <span className="truncate px-3.5 text-right text-2xs leading-none text-faint">{member.name} believed</span>
-          <LeaderRibbon series={`${member.nodeId}/believedLeader`} className="h-[5px]" />
-          <span />
-        </div>
-      ))}
+      {props.withNodes &&
+        members.map((member) => (
+          <div key={member.nodeId} className="contents">
+            <span className="truncate px-3.5 text-right text-2xs leading-none text-faint">seen by {member.name}</span>
+            <LeaderRibbon series={`${member.nodeId}/believedLeader`} className="h-[5px]" />
+            <span />
+          </div>
+        ))}
     </figure>
   );
 });

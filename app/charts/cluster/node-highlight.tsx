@@ -1,3 +1,4 @@
+import { useEffect } from 'react';
 import { highlightedGroup } from '../highlight.ts';
 import { useStore } from '../../state/store.ts';
 import { cn } from '../../ui/class-names.ts';
@@ -7,6 +8,8 @@ import type { ChartedMember } from './chart-lines.ts';
 /** Highlights the lines of one node in all charts, so that they can be told apart without colour. */
 export function NodeHighlight({ members }: { members: readonly ChartedMember[] }) {
   const chosen = useStore(highlightedGroup);
+  // Other screens have no legend that would end it.
+  useEffect(() => () => highlightedGroup.set(null), []);
   return (
     <fieldset aria-label="Highlight one node" className="flex flex-wrap gap-1">
       {members.map((node) => {

@@ -1,21 +1,21 @@
 /** The cells with which every table of nodes begins: the node with its host, and how it is. */
+import type { ReactNode } from 'react';
 import type { NodeView } from '../../../electron/contract/model.ts';
 import { fleet } from '../../live/fleet.ts';
 import { NodeStateMark } from '../../live/node-state-mark.tsx';
 import type { NodeState } from '../../live/node-state.ts';
 import { formatRoute } from '../../route/route.ts';
 import { useStore } from '../../state/store.ts';
+import { cn } from '../../ui/class-names.ts';
 import { Swatch } from '../../ui/swatch.tsx';
 
-export function NodeName({ node: { memberSlot, name, hostId } }: { node: NodeView }) {
+export function NodeName({ node: { memberSlot, name, hostId }, isOneLine }: { node: NodeView; isOneLine?: boolean }) {
   const host = useStore(fleet, (value) => value?.hosts.find((one) => one.hostId === hostId)?.name ?? hostId);
   return (
-    <th scope="row" className="py-2 pr-3 pl-3.5 font-medium">
-      <span className="flex items-center gap-2">
-        <Swatch memberSlot={memberSlot} />
-        {name}
-      </span>
-      <span className="block pl-[18px] text-xs font-normal text-dim">
+    <th scope="row" className={cn('pr-3 pl-3.5 font-medium', !isOneLine && 'py-2')}>
+      <Swatch memberSlot={memberSlot} className="mr-2" />
+      {name}
+      <span className={cn('text-xs font-normal text-dim', isOneLine ? 'pl-1.5' : 'block pl-[18px]')}>
         on{' '}
         <a
           className="underline decoration-edge hover:text-text"
@@ -30,7 +30,8 @@ export function NodeName({ node: { memberSlot, name, hostId } }: { node: NodeVie
 
 const standings = { voter: null, learner: 'learner, does not vote', outside: 'not in the cluster' };
 
-export function NodeStateCell({ node, state }: { node: NodeView; state: NodeState }) {
+export function NodeStateCell(props: { node: NodeView; state: NodeState; isOneLine?: boolean; children?: ReactNode }) {
+  const { node, state, isOneLine, children } = props;
   const { condition, trouble } = state;
   const role =
     trouble !== null && trouble.word !== condition && (condition === 'leader' || condition === 'follower') && condition;
@@ -39,10 +40,14 @@ export function NodeStateCell({ node, state }: { node: NodeView; state: NodeStat
     .join(' · ');
   return (
     <td className="pr-3">
-      <div data-testid={`node-condition-${node.name}`}>
+      <div
+        data-testid={`node-condition-${node.name}`}
+        className={cn(isOneLine && 'mr-2 inline-flex items-center gap-2 align-middle')}
+      >
         <NodeStateMark state={state} />
         {note !== '' && <span className="block pt-0.5 text-2xs text-dim">{note}</span>}
       </div>
+      {children}
     </td>
   );
 }

@@ -86,7 +86,7 @@ export const ClusterCard = memo(function ClusterCard({ cluster }: { cluster: Clu
       <div className="mt-3 grid gap-x-8 gap-y-2 @3xl:grid-cols-[24rem_minmax(0,1fr)] @3xl:grid-rows-[auto_1fr]">
         <dl className="grid grid-cols-3 gap-3">
           <div>
-            <dt className="text-2xs text-faint">believed leader</dt>
+            <dt className="text-2xs text-faint">leader</dt>
             <dd className="name mt-0.5 flex items-center gap-1.5 font-medium">
               {leading === undefined ? (
                 noLeader

@@ -73,7 +73,7 @@ export function Conditions() {
           <Figure value={null} at={now} />
           <Unknown at={now - 60_000} />
           <Share ratio={0.42} at={now} />
-          <Share ratio={0.91} at={now} />
+          <Share ratio={0.91} at={now} isHigh />
           <Share ratio={null} at={now} />
         </div>
       </Card>

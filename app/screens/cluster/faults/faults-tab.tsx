@@ -8,7 +8,6 @@ import { ask } from '../../../actions/requests.ts';
 import { type Preview, usePreview } from '../../../actions/use-preview.ts';
 import { isHolding } from '../../../live/fault-state.ts';
 import { calls } from '../../../state/calls.ts';
-import { useSecond } from '../../../state/clock.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
@@ -17,9 +16,8 @@ import { SelectField } from '../../../ui/field.tsx';
 import { useLast } from '../../../ui/use-last.ts';
 import { plural } from '../../../words/format.ts';
 import { LazyCharts } from '../lazy-charts.tsx';
-import { LinkLegend } from '../topology/link-legend.tsx';
-import { linkKey, linkViews } from '../topology/links.ts';
-import { TopologyGraph } from '../topology/topology-graph.tsx';
+import { linkKey } from '../topology/links.ts';
+import { TopologyCard } from '../topology/topology-card.tsx';
 import { draftOf, emptyDraft, isSymmetric, linksOf } from './draft.ts';
 import { actionOf, type FaultChoice, FaultChoiceFields } from './fault-choice.tsx';
 import { FaultList } from './fault-list.tsx';
@@ -37,7 +35,6 @@ const ttls = [
 ];
 /** Waits while the operator draws several cells. */
 const PREVIEW_DELAY_MS = 200;
-const NO_LINKS: readonly Link[] = [];
 
 export function FaultsTab({ cluster }: { cluster: ClusterView }) {
   const [draft, setDraft] = useState(emptyDraft);
@@ -67,7 +64,7 @@ export function FaultsTab({ cluster }: { cluster: ClusterView }) {
     <>
       <div className="grid grid-cols-[minmax(0,1fr)_minmax(340px,400px)] gap-3.5 max-[1099px]:grid-cols-[minmax(0,1fr)] min-[1700px]:grid-cols-[fit-content(580px)_minmax(0,1fr)_420px]">
         <Card
-          title="Disturb links"
+          title="Network partition and link faults"
           aside={
             links.length === 0
               ? 'click a cell to select that link'
@@ -115,9 +112,9 @@ export function FaultsTab({ cluster }: { cluster: ClusterView }) {
           <NodeFaults cluster={cluster} />
           <FaultList cluster={cluster} />
         </div>
-        <DraftGraph
+        <TopologyCard
           cluster={cluster}
-          drawn={choice.kind === 'partition' ? links : (preview.consequence?.cutLinks ?? NO_LINKS)}
+          drawn={choice.kind === 'partition' ? links : (preview.consequence?.cutLinks ?? [])}
         />
       </div>
       <ClientFaults cluster={cluster} />
@@ -142,20 +139,6 @@ function Availability({ cluster, preview, drawn }: { cluster: ClusterView; previ
           <ConsequenceView consequence={consequence} cluster={cluster} compact />
         </div>
       )}
-    </Card>
-  );
-}
-
-function DraftGraph({ cluster, drawn }: { cluster: ClusterView; drawn: readonly Link[] }) {
-  const second = useSecond();
-  const links = useMemo(
-    () => linkViews(cluster, [...cluster.faults.filter(isHolding), { links: [...drawn] }], second),
-    [cluster, drawn, second],
-  );
-  return (
-    <Card title={drawn.length > 0 ? 'Links with the partition' : 'Links now'} aside="round-trip, ms">
-      <TopologyGraph cluster={cluster} links={links} nowUnixMs={second} />
-      <LinkLegend links={links} cluster={cluster} nowUnixMs={second} />
     </Card>
   );
 }

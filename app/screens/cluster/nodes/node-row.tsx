@@ -6,6 +6,7 @@ import { useNodeState, washOf } from '../../../live/node-state.ts';
 import { useSecond } from '../../../state/clock.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { Age, Figure } from '../../../ui/figures.tsx';
+import { etcdNames } from '../../../words/etcd-names.ts';
 import { formatCount, plural } from '../../../words/format.ts';
 import { freshnessOf } from '../../../words/freshness.ts';
 import { lagInWords } from '../../../words/lag.ts';
@@ -15,7 +16,14 @@ import { isHeard } from '../topology/heard.ts';
 import { isDown } from '../topology/links.ts';
 import { NodeActions } from './node-actions.tsx';
 
-export const columns = ['node', 'state', 'process', 'follows', 'decided', 'hears'];
+export const columns = [
+  'node',
+  'state',
+  'process',
+  ['leader', '', `Ballot: ${etcdNames.ballot}`],
+  ['last slot', '', etcdNames.chosen],
+  'hears',
+] as const;
 
 /** What a node reports, and below it what is wrong with it. */
 export function NodeRow({ node, cluster }: { node: NodeView; cluster: ClusterView }) {
@@ -65,7 +73,7 @@ export function NodeRow({ node, cluster }: { node: NodeView; cluster: ClusterVie
               {formatCount(said.decidedUpTo)}
             </span>
             <Note>
-              {!isOld && node.behindSlots !== null && `${lagInWords(node, cluster)} · `}
+              {!isOld && node.behindSlots !== null && `${lagInWords(node, cluster) ?? 'lag unknown'} · `}
               {formatCount(said.decidedUpTo - said.appliedUpTo)} to apply
             </Note>
           </>

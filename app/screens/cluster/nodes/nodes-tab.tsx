@@ -5,6 +5,7 @@
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { Card } from '../../../ui/card.tsx';
 import { TableHead } from '../../../ui/table-head.tsx';
+import { Placement, TopologyCard } from '../topology/topology-card.tsx';
 import { ClientPorts } from './client-ports.tsx';
 import { MembersCard } from './members-card.tsx';
 import { columns, NodeRow } from './node-row.tsx';
@@ -24,6 +25,9 @@ export function NodesTab({ cluster }: { cluster: ClusterView }) {
         </div>
       </Card>
       <div className="flex flex-wrap gap-3.5 *:flex-auto">
+        <TopologyCard cluster={cluster} className="w-72">
+          <Placement cluster={cluster} />
+        </TopologyCard>
         <PeerMatrix cluster={cluster} />
         <ClientPorts cluster={cluster} />
         <MembersCard cluster={cluster} />

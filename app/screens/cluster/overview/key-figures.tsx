@@ -1,70 +1,113 @@
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
-import { type ClusterView, formatBallot } from '../../../../electron/contract/model.ts';
-import { isLeaderKnown } from '../../../live/shown-health.ts';
-import { useNow } from '../../../state/clock.ts';
+/** The five figures of a cluster. Each answers another question, so no two can contradict each other. */
+import {
+  type ClientsSample,
+  failuresIn,
+  RECENT_CALLS_MS,
+  totalOf,
+} from '../../../../cluster-node/contract/client-calls.ts';
+import { formatBytes, formatPercent } from '../../../../cluster-node/contract/wording.ts';
+import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { takesBackups } from '../../../../electron/contract/scheduled-backups.ts';
+import { type ClusterTab, formatRoute } from '../../../route/route.ts';
 import { useEngineReached } from '../../../state/connection.ts';
+import { Ago } from '../../../ui/figures.tsx';
 import { KeyFigure, KeyFigureRow } from '../../../ui/key-figure.tsx';
-import { Swatch } from '../../../ui/swatch.tsx';
-import { formatCount, formatMs } from '../../../words/format.ts';
-import { hasNoMargin, marginInWords } from '../../../words/margin.ts';
-import { unmeasured } from '../../../words/unmeasured.ts';
+import { formatCount, formatMs, plural } from '../../../words/format.ts';
+import { hasNoMargin } from '../../../words/margin.ts';
+import { useBackups } from '../backups/use-backups.ts';
 
-/** Quorum, leader and log. */
+interface FigureProps {
+  readonly cluster: ClusterView;
+  readonly href: string;
+}
+
 export function KeyFigures({ cluster }: { cluster: ClusterView }) {
-  const now = useNow();
-  const reached = useEngineReached();
-  const { leader, quorum } = cluster;
-  const leading = cluster.nodes.find((node) => node.nodeId === leader?.nodeId);
-  const slowest = cluster.nodes.find((node) => node.nodeId === cluster.fsyncP99NodeId);
-  const samples = cluster.nodes.flatMap(({ sample }) => sample ?? []);
-  const noLeader = isLeaderKnown(cluster) ? 'none' : null;
-  // Without a quorum, no commit does not mean that nobody writes.
-  const noCommit = (quorum.tolerates ?? 0) < 0 ? 'none' : unmeasured(samples, 'commit');
+  const linkTo = (tab: ClusterTab) => formatRoute({ screen: 'cluster', clusterId: cluster.clusterId, tab });
   return (
-    <KeyFigureRow isCurrent={reached}>
-      <KeyFigure
-        term="Quorum"
-        tone={(quorum.tolerates ?? 0) < 0 ? 'bad' : hasNoMargin(quorum) ? 'warn' : undefined}
-        note={`of ${quorum.voters}, ${marginInWords(quorum).split(', ')[1] ?? ''}`}
-      >
-        {quorum.working === 0 && quorum.tolerates === null ? null : quorum.working}
-      </KeyFigure>
-      <KeyFigure
-        term="Believed leader"
-        note={leader === null ? 'no node reports one' : `by ${leader.believedBy} of ${leader.asked}`}
-      >
-        {leading === undefined ? (
-          noLeader
-        ) : (
-          <>
-            <Swatch memberSlot={leading.memberSlot} className="mr-2" />
-            <span className="name">{leading.name}</span>
-          </>
-        )}
-      </KeyFigure>
-      <KeyFigure
-        term="Ballot"
-        note={
-          leader?.sinceUnixMs == null || !reached ? '' : `for ${formatDuration(Math.max(0, now - leader.sinceUnixMs))}`
-        }
-      >
-        {leader === null ? noLeader : formatBallot(leader.ballot)}
-      </KeyFigure>
-      <KeyFigure term="Writes" note="/s">
-        {cluster.writesPerSecond === null ? null : formatCount(cluster.writesPerSecond)}
-      </KeyFigure>
-      <KeyFigure
-        term="Commit p99"
-        note={cluster.commitP50Ms === null ? '' : `ms · p50 ${formatMs(cluster.commitP50Ms)}`}
-      >
-        {cluster.commitP99Ms === null ? noCommit : formatMs(cluster.commitP99Ms)}
-      </KeyFigure>
-      <KeyFigure term="fsync p99, worst" note={slowest === undefined ? '' : `ms · ${slowest.name}`}>
-        {cluster.fsyncP99Ms === null ? unmeasured(samples, 'fsync') : formatMs(cluster.fsyncP99Ms)}
-      </KeyFigure>
-      <KeyFigure term="Decided slot">
-        {cluster.decidedUpTo === null ? null : formatCount(cluster.decidedUpTo)}
-      </KeyFigure>
+    <KeyFigureRow isCurrent={useEngineReached()}>
+      <Tolerance cluster={cluster} href={linkTo('nodes')} />
+      <Requests cluster={cluster} href={linkTo('clients')} />
+      <Quota cluster={cluster} href={linkTo('settings')} />
+      <LastBackup cluster={cluster} href={linkTo('backups')} />
     </KeyFigureRow>
+  );
+}
+
+function Tolerance({ cluster: { quorum }, href }: FigureProps) {
+  const { tolerates, working, voters, size } = quorum;
+  const isLost = (tolerates ?? 0) < 0;
+  const tone = isLost ? 'bad' : hasNoMargin(quorum) ? 'warn' : undefined;
+  const note = isLost ? `needs ${size} of ${voters}` : `${working} of ${voters} working`;
+  return (
+    <KeyFigure term="Fault tolerance" {...{ href, tone, note }}>
+      {tolerates === null ? null : isLost ? 'no quorum' : plural(tolerates, 'node')}
+    </KeyFigure>
+  );
+}
+
+function Requests({ cluster: { nodes, health, clients }, href }: FigureProps) {
+  const counting = nodes.flatMap(({ sample }) => sample?.clients ?? []);
+  const recently = (count: (recent: ClientsSample['recent']) => number) =>
+    counting.reduce((sum, { recent }) => sum + count(recent), 0);
+  const perSecond = (count: number) => formatCount(Math.ceil((count * 1000) / RECENT_CALLS_MS));
+  const failed = recently(({ calls }) => failuresIn(calls));
+  // Nodes cannot count the clients that never reach them, but the probes fail as those do.
+  const isShutOut =
+    recently(({ refusedHandshakes }) => totalOf(refusedHandshakes)) > 0 ||
+    clients?.findings.some(({ seenBy }) => seenBy.length > 0);
+  const errors = failed > 0 ? `${perSecond(failed)} fail` : isShutOut ? 'connections fail' : null;
+  const p99s = nodes.flatMap(({ sample }) => sample?.callLatency?.p99Ms ?? []);
+  const isKnown = counting.length > 0;
+  return (
+    <>
+      <KeyFigure
+        term={
+          isKnown && counting.length < nodes.length
+            ? `Requests at ${counting.length} of ${nodes.length} nodes`
+            : 'Requests'
+        }
+        href={href}
+        note={`/s · ${errors ?? 'no errors'}`}
+        tone={errors !== null && (health.level === 'bad' || health.level === 'warn') ? health.level : undefined}
+      >
+        {isKnown ? perSecond(recently(({ calls }) => totalOf(calls))) : null}
+      </KeyFigure>
+      <KeyFigure term="Latency, p99" href={href} note={p99s.length === 0 ? '' : 'ms'}>
+        {p99s.length > 0 ? formatMs(Math.max(...p99s)) : isKnown ? '–' : null}
+      </KeyFigure>
+    </>
+  );
+}
+
+/** Shows the node that is closest to its quota. */
+function Quota({ cluster, href }: FigureProps) {
+  const uses = cluster.nodes.flatMap(({ sample }) => {
+    const { bytes = 0, quotaBytes = null } = sample?.store ?? {};
+    return quotaBytes === null ? [] : [{ quotaBytes, ratio: bytes / quotaBytes }];
+  });
+  const [fullest] = uses.sort((a, b) => b.ratio - a.ratio);
+  const tone = cluster.diagnoses?.find(({ kind }) => kind === 'quotaReached')?.level;
+  return (
+    <KeyFigure term="Quota used" href={href} tone={tone} note={fullest ? `of ${formatBytes(fullest.quotaBytes)}` : ''}>
+      {fullest === undefined ? null : formatPercent(fullest.ratio)}
+    </KeyFigure>
+  );
+}
+
+function LastBackup({ cluster: { clusterId, backups: scheduled }, href }: FigureProps) {
+  const { data: backups } = useBackups(clusterId);
+  const { lastAtUnixMs, trouble } = scheduled ?? {};
+  const isOn = takesBackups(scheduled);
+  const byHand = backups?.find(({ isThere, isCutOff }) => isThere && !isCutOff);
+  const isLater = lastAtUnixMs != null && lastAtUnixMs > (byHand?.createdAtUnixMs ?? 0);
+  const last = isLater ? { createdAtUnixMs: lastAtUnixMs, isKnownOnly: false } : byHand;
+  const isUnknown = last === undefined && (backups === undefined || (isOn && lastAtUnixMs === undefined));
+  const none = isOn ? 'yet' : backups?.length === 0 ? 'by this console' : 'still in its place';
+  const usual = last === undefined ? none : last.isKnownOnly ? 'maybe stale' : '';
+  const note = trouble ? (trouble.condition === 'backupFailed' ? 'failing' : 'overdue') : usual;
+  return (
+    <KeyFigure term="Last backup" href={href} note={note} tone={trouble ? 'warn' : undefined}>
+      {isUnknown ? null : last === undefined ? 'none' : <Ago at={last.createdAtUnixMs} />}
+    </KeyFigure>
   );
 }

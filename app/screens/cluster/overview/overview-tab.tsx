@@ -1,62 +1,36 @@
-import { useMemo } from 'react';
+/** A cluster at a glance. With five nodes it fits a window of 1280 x 800; the charts take the height that is left. */
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { isHolding } from '../../../live/fault-state.ts';
 import { useSecond } from '../../../state/clock.ts';
-import { Card } from '../../../ui/card.tsx';
 import { useSoon } from '../../../ui/use-soon.ts';
 import { LazyCharts } from '../lazy-charts.tsx';
-import { LinkLegend } from '../topology/link-legend.tsx';
 import { linkViews } from '../topology/links.ts';
-import { TopologyGraph } from '../topology/topology-graph.tsx';
-import { Cautions } from './cautions.tsx';
-import { Events } from './events.tsx';
+import { TopologyCard } from '../topology/topology-card.tsx';
 import { KeyFigures } from './key-figures.tsx';
-import { KeysNotice } from './keys-notice.tsx';
 import { NodeSummary } from './node-summary.tsx';
-import { Placement } from './placement.tsx';
-import { ServiceFigures } from './service-figures.tsx';
+import { Tips } from './tips.tsx';
 import { TrialSteps } from './trial-steps.tsx';
 
 export function OverviewTab({ cluster }: { cluster: ClusterView }) {
   // The lower part is rendered later, so that no single frame renders everything.
   const isWhole = useSoon(true, false);
+  const links = linkViews(cluster, cluster.faults.filter(isHolding), useSecond());
+  const isSlowed = cluster.faults.some((fault) => isHolding(fault) && (fault.impairs?.links.length ?? 0) > 0);
+  const hasBadLink = isSlowed || links.some(({ state }) => state === 'cut' || state === 'down');
   return (
-    <>
+    <div className="-my-1.5 flex min-h-[calc(100cqh-var(--status-height)-20px)] flex-col gap-2.5">
       <TrialSteps cluster={cluster} />
-      <Cautions cluster={cluster} />
-      <ServiceFigures cluster={cluster} />
+      <Tips cluster={cluster} />
       <KeyFigures cluster={cluster} />
-      <div className="overview-areas grid gap-3.5">
-        <div className="grid min-w-0 [grid-area:topology]">
-          <Topology cluster={cluster} />
+      <NodeSummary cluster={cluster} />
+      {isWhole && (
+        <div className="flex flex-1 gap-2.5 max-[1199px]:flex-col-reverse">
+          <div className="grid min-w-0 flex-1 grid-cols-1">
+            <LazyCharts cluster={cluster} only="overview" />
+          </div>
+          {hasBadLink && <TopologyCard cluster={cluster} className="min-[1200px]:w-[27%]" />}
         </div>
-        <div className="grid min-w-0 [grid-area:log]">
-          <NodeSummary cluster={cluster} />
-        </div>
-        {isWhole && (
-          <>
-            <div className="grid grid-cols-[minmax(0,1fr)] content-start gap-3.5 [grid-area:charts]">
-              <KeysNotice cluster={cluster} />
-              <LazyCharts cluster={cluster} />
-            </div>
-            <div className="min-w-0 [grid-area:events]">
-              <Events clusterId={cluster.clusterId} />
-            </div>
-          </>
-        )}
-      </div>
-    </>
-  );
-}
-
-function Topology({ cluster }: { cluster: ClusterView }) {
-  const second = useSecond();
-  const links = useMemo(() => linkViews(cluster, cluster.faults.filter(isHolding), second), [cluster, second]);
-  return (
-    <Card title="Topology" aside="round-trip, ms">
-      <TopologyGraph cluster={cluster} links={links} nowUnixMs={second} />
-      <LinkLegend links={links} cluster={cluster} nowUnixMs={second} />
-      <Placement cluster={cluster} />
-    </Card>
+      )}
+    </div>
   );
 }

@@ -45,27 +45,18 @@ export function TrialSteps({ cluster: { clusterId, nodes, leader } }: { cluster:
     <section
       aria-label="Things to try"
       data-testid="trial-steps"
-      className="flex flex-wrap items-center gap-x-3 gap-y-2 rounded-lg border border-accent/40 bg-accentwash px-3.5 py-2"
+      className="flex flex-wrap items-center gap-x-3 gap-y-2 rounded-lg border border-accent/40 bg-accentwash px-3.5 py-1"
     >
       <h2 className="font-semibold">Try next</h2>
       {steps.map(({ icon: Icon, title, what, run }) => (
-        <Button
-          key={title}
-          needsEngine
-          disabled={!run}
-          onClick={run ?? undefined}
-          className="h-auto gap-2.5 py-1 text-left"
-        >
-          <Icon aria-hidden className="size-4 text-accent" />
-          <span>
-            {title} <span className="block text-xs font-normal text-dim">{what}</span>
-          </span>
+        <Button key={title} needsEngine disabled={!run} onClick={run ?? undefined} size="sm" title={what}>
+          <Icon aria-hidden className="size-3.5 text-accent" />
+          {title}
         </Button>
       ))}
       <CheckField
         className="ml-auto"
         label="Light load"
-        hint="About 20 writes and reads a second"
         checked={started.isLoaded}
         onChange={(isLoaded) => {
           trial.set({ clusterId, isLoaded });

@@ -17,7 +17,7 @@ import { HealthIcon } from '../../../ui/condition.tsx';
 import { RunbookLink } from '../../../ui/runbook-link.tsx';
 import { hasNoMargin } from '../../../words/margin.ts';
 import { ClusterMenu } from '../cluster-menu.tsx';
-import { MoveLeaderMenu } from '../move-leader-menu.tsx';
+import { FailoverMenu, PartitionMenu } from './action-menus.tsx';
 import { FaultCountdown } from './fault-countdown.tsx';
 import { LastIncident, OpenIncident } from './incident-links.tsx';
 import { StatusDetails } from './status-details.tsx';
@@ -57,8 +57,8 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
         <b
           role={outage === null ? undefined : 'alert'}
           className={cn(
-            'truncate text-xl',
-            wash === 'bad' ? 'font-bold text-bad' : isImpaired ? 'font-bold text-warn' : 'font-medium text-dim',
+            'truncate text-lg min-[1400px]:text-xl',
+            wash === 'bad' ? 'font-bold text-bad' : isImpaired ? 'font-bold text-warn' : 'font-medium',
           )}
           title={health.headline}
           data-testid="health-headline"
@@ -71,7 +71,8 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
           </span>
         )}
         <div className="ml-auto flex shrink-0 gap-2">
-          <MoveLeaderMenu cluster={cluster} />
+          <FailoverMenu cluster={cluster} />
+          <PartitionMenu cluster={cluster} />
           <ClusterMenu cluster={cluster} />
         </div>
       </div>

@@ -2,7 +2,7 @@
  * The nodes on a ring, and the links between them. If both directions have the same state, they are one line; otherwise
  * each has its own line with an arrow. Line patterns show the state, so colour is not needed.
  */
-import { memo, useState } from 'react';
+import { useState } from 'react';
 import { type ClusterView, formatBallot, type NodeView } from '../../../../electron/contract/model.ts';
 import { type NodeState, nodeStateOf } from '../../../live/node-state.ts';
 import { useEngineReached } from '../../../state/connection.ts';
@@ -17,11 +17,7 @@ import { strokes } from './strokes.ts';
 /** Room for the names of the groups. */
 const MARGIN = { x: 44, y: 24 };
 
-export const TopologyGraph = memo(function TopologyGraph(props: {
-  cluster: ClusterView;
-  links: readonly LinkView[];
-  nowUnixMs: number;
-}) {
+export function TopologyGraph(props: { cluster: ClusterView; links: readonly LinkView[]; nowUnixMs: number }) {
   const { nodes } = props.cluster;
   const at = { nowUnixMs: props.nowUnixMs, isCurrent: useEngineReached() };
   const [chosenKey, setKey] = useState('');
@@ -80,7 +76,7 @@ export const TopologyGraph = memo(function TopologyGraph(props: {
       </svg>
     </figure>
   );
-});
+}
 
 function Pair(props: { pair: LinkPair; places: ReadonlyMap<number, Point>; radius: number; few: boolean }) {
   const { there, back } = props.pair;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { HostHealthSummary } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
-import type { HostFigures } from './host-figures.ts';
+import type { HostFigures } from '../../../live/host-figures.ts';
 import { orderOf, worstFirst } from './host-order.ts';
 
 type Made = { level?: HostHealthSummary['level']; state?: HostView['reachability']['state']; cpuRatio?: number | null };

@@ -1,5 +1,5 @@
 /** Sorts hosts: the least healthy first, or by one column. */
-import { diskRatio, fsyncP99Ms, type HostFigures, memoryRatio } from './host-figures.ts';
+import { diskRatio, fsyncP99Ms, type HostFigures, memoryRatio } from '../../../live/host-figures.ts';
 
 const driveRank = { bad: 3, warn: 2, ok: 1 } as const;
 const levelRank = { bad: 3, unknown: 2, warn: 1, ok: 0 } as const;

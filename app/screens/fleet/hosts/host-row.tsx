@@ -1,7 +1,7 @@
 import { Equal } from 'lucide-react';
 import { memo, type ReactNode } from 'react';
 import { formatBytes, listed } from '../../../../cluster-node/contract/wording.ts';
-import type { HostHealthSummary } from '../../../../electron/contract/host-health.ts';
+import type { HealthReason, HostHealthSummary } from '../../../../electron/contract/host-health.ts';
 import { showLabels } from '../../../../electron/contract/labels.ts';
 import type { HostView, NodeView } from '../../../../electron/contract/model.ts';
 import { isUnsampled, knownOfHost, knownOfNode } from '../../../live/last-known.ts';
@@ -15,7 +15,7 @@ import { useIsNear } from '../../../ui/use-is-near.ts';
 import { formatAge, formatMs, formatOffset, plural } from '../../../words/format.ts';
 import { loginProblemOf } from '../../../words/login-problem.ts';
 import { unmeasured } from '../../../words/unmeasured.ts';
-import { diskRatio, fsyncP99Ms, type HostFigures, memoryRatio } from './host-figures.ts';
+import { diskRatio, fsyncP99Ms, type HostFigures, memoryRatio } from '../../../live/host-figures.ts';
 
 interface HostRowProps extends HostFigures {
   /** Whether the engine answers. */
@@ -97,16 +97,17 @@ export const HostRow = memo(
 
 function Cells({ host, health, nodes }: Omit<HostFigures, 'told'>) {
   const { sample, atUnixMs: at } = knownOfHost(host);
+  const isFound = (figure: HealthReason['figure']) => health?.reasons.some((one) => one.figure === figure) === true;
   return (
     <>
       <td className="pr-3">
-        <Share ratio={sample?.cpuRatio ?? null} at={at} warnFrom={0.9} />
+        <Share ratio={sample?.cpuRatio ?? null} at={at} isHigh={isFound('cpu')} />
       </td>
       <td className="pr-3">
-        <Share ratio={memoryRatio(host)} at={at} warnFrom={0.95} />
+        <Share ratio={memoryRatio(host)} at={at} isHigh={isFound('memory')} />
       </td>
       <td className="pr-3">
-        <Share ratio={diskRatio(host)} at={at} warnFrom={0.85} />
+        <Share ratio={diskRatio(host)} at={at} isHigh={isFound('diskSpace')} />
       </td>
       <td className="pr-3">{nodes.every(doesNotRun) ? notTold : <Fsync nodes={nodes} />}</td>
       <td className="pr-3">
@@ -227,7 +228,7 @@ function Fsync({ nodes }: { nodes: readonly NodeView[] }) {
   const slowest = fsyncP99Ms(nodes);
   const at = measured.length === 0 ? null : Math.max(...measured.map((node) => node.observedAtUnixMs ?? 0));
   if (measured.length > 0 && slowest === null)
-    return <Figure value={<span className="text-faint">{unmeasured(samples, 'fsync')}</span>} at={at} />;
+    return <Figure value={<span className="text-faint">{unmeasured(samples)}</span>} at={at} />;
   return <Figure value={slowest === null ? null : formatMs(slowest)} unit="ms" at={at} />;
 }
 

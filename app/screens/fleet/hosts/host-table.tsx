@@ -8,7 +8,7 @@ import { useEngineReached } from '../../../state/connection.ts';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { freshnessOf } from '../../../words/freshness.ts';
-import { figuresOf, type HostFigures } from './host-figures.ts';
+import { figuresOf, type HostFigures } from '../../../live/host-figures.ts';
 import { type HostSort, orderOf, worstFirst } from './host-order.ts';
 import { HostRow } from './host-row.tsx';
 

@@ -63,7 +63,7 @@ function DiskCells({ disk, at, forecast }: { disk: Disk; at: number | null; fore
   return (
     <>
       <td className="pr-3">
-        <Share ratio={shareOf(totalBytes, freeBytes)} at={at} warnFrom={0.85} />
+        <Share ratio={shareOf(totalBytes, freeBytes)} at={at} isHigh={(shareOf(totalBytes, freeBytes) ?? 0) >= 0.85} />
       </td>
       <td className="pr-3">
         <Figure

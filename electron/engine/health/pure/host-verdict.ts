@@ -53,7 +53,7 @@ export function judgeHost(findings: HostFindings): HostHealthSummary {
     ...raidReasons(hardware),
     ...memoryReasons(sample, hardware),
     ...heatReasons(hardware),
-    ...cpuReasons(sample),
+    ...cpuReasons(sample).map((reason) => ({ ...reason, figure: 'cpu' as const })),
     ...pressureReasons(sample),
     ...clockReasons(findings),
     ...findings.syncs.flatMap(({ node, verdict }) => syncReason(node, verdict)),
@@ -83,7 +83,7 @@ function diskReasons(disk: DiskSample, { forecasts, nowUnixMs }: HostFindings): 
   const say = (level: 'warn' | 'bad', text: string, nextStep: string) => found.push({ level, subject, text, nextStep });
   if (disk.readOnly === true && disk.holdsData)
     say('bad', 'It is read-only.', 'See the kernel log (`dmesg`), repair the file system and mount it again.');
-  found.push(...spaceReasons(disk));
+  for (const reason of spaceReasons(disk)) found.push(disk.holdsData ? { ...reason, figure: 'diskSpace' } : reason);
   const forecast = forecasts.get(disk.mountPoint);
   if (forecast?.kind === 'fills') {
     const inMs = forecast.earliestUnixMs - nowUnixMs;
@@ -113,6 +113,7 @@ function memoryReasons(sample: HostSample, hardware: Hardware | null): HealthRea
     found.push({
       level: 'warn',
       subject: 'memory',
+      figure: 'memory',
       text: `${formatPercent(1 - used)} of it is available.`,
       nextStep: 'See what uses it: `ps aux --sort=-rss`.',
     });

@@ -1,7 +1,37 @@
-import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { ReactNode } from 'react';
+import type { ClusterView, Link } from '../../../../electron/contract/model.ts';
 import { waysOf } from '../../../actions/remedy-ways.ts';
+import { isHolding } from '../../../live/fault-state.ts';
+import { useSecond } from '../../../state/clock.ts';
 import { Button } from '../../../ui/button.tsx';
+import { Card } from '../../../ui/card.tsx';
 import { FindingIcon } from '../../../ui/condition.tsx';
+import { LinkLegend } from './link-legend.tsx';
+import { linkViews } from './links.ts';
+import { TopologyGraph } from './topology-graph.tsx';
+
+/** `drawn`: links that are shown as cut, because the operator is about to cut them. */
+export function TopologyCard(props: {
+  cluster: ClusterView;
+  drawn?: readonly Link[];
+  className?: string;
+  children?: ReactNode;
+}) {
+  const { cluster, drawn = [], className = '', children } = props;
+  const second = useSecond();
+  const links = linkViews(cluster, [...cluster.faults.filter(isHolding), { links: [...drawn] }], second);
+  return (
+    <Card
+      title={drawn.length > 0 ? 'Topology with the partition' : 'Topology'}
+      aside="round trip, ms"
+      className={className}
+    >
+      <TopologyGraph cluster={cluster} links={links} nowUnixMs={second} />
+      <LinkLegend links={links} cluster={cluster} nowUnixMs={second} />
+      {children}
+    </Card>
+  );
+}
 
 /** Which racks and sites the cluster can lose, and whether its leader is in the preferred site. */
 export function Placement({ cluster }: { cluster: ClusterView }) {
