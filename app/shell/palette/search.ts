@@ -5,8 +5,10 @@ export interface Findable {
   readonly title: string;
   /** Shown beside the title. Matches count less than in the title. */
   readonly about: string;
-  /** Other search words. Not shown. */
+  /** Other search words, which match by their beginning. Not shown. */
   readonly alias?: string;
+  /** It is listed only for a query that matches this, so never by a part of a word or a typing error. */
+  readonly onlyFor?: RegExp;
 }
 
 interface Query {
@@ -33,6 +35,7 @@ function ranking<T extends Findable>(
 ): readonly T[] {
   const terms = query.toLowerCase().split(/\s+/).filter(Boolean);
   const ranked = entries.flatMap((entry, order) => {
+    if (entry.onlyFor?.test(query) === false) return [];
     const score = terms.reduce((sum, term) => sum + scoreOfOne(entry, term), 0);
     const age = recent.indexOf(entry.id);
     return Number.isFinite(score) ? [{ entry, order, score, age: age === -1 ? Number.POSITIVE_INFINITY : age }] : [];
@@ -43,8 +46,8 @@ function ranking<T extends Findable>(
 
 /** −Infinity: no match. */
 function scoreOf({ title, about, alias = '' }: Findable, term: string): number {
-  const [inTitle, inAbout, inAlias] = [title, about, alias].map((text) => scoreIn(text.toLowerCase(), term));
-  return Math.max(inTitle ?? 0, (inAbout ?? 0) - 2, (inAlias ?? 0) - 3);
+  const inAlias = ` ${alias}`.includes(` ${term}`) ? 7 : Number.NEGATIVE_INFINITY;
+  return Math.max(scoreIn(title.toLowerCase(), term), scoreIn(about.toLowerCase(), term) - 2, inAlias);
 }
 
 /** Shorter terms would match too many words with one error. */

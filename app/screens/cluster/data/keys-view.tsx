@@ -2,6 +2,7 @@
 import { KeyRound } from 'lucide-react';
 import { useState } from 'react';
 import { keyBytes } from '../../../../electron/contract/key-text.ts';
+import { useRouteQuery } from '../../../route/router.ts';
 import { Busy } from '../../../ui/busy.tsx';
 import { DeleteDialog, type DeleteTarget } from './delete-dialog.tsx';
 import { delimiters, folderOf, parentOf } from './folders.ts';
@@ -26,6 +27,11 @@ export function KeysView(source: Source) {
   const [delimiter, setDelimiter] = useState<string | null>(delimiters[0]);
   const [revision, setRevision] = useState<number | null>(null);
   const [typedSearch, setSearch] = useState(noSearch);
+  // The palette leads here with "?deleted".
+  const isLinked = useRouteQuery() === 'deleted';
+  const [wasLinked, setWasLinked] = useState(false);
+  if (isLinked !== wasLinked) setWasLinked(isLinked);
+  if (isLinked && !wasLinked) setSearch({ ...noSearch, deleted: true });
   const [open, setOpen] = useState<Open>(null);
   const reading = { asKnownBy: source.asKnownBy, revision };
   const typed = useSettled(prefix, 150);
