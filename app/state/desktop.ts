@@ -2,6 +2,8 @@
 interface Desktop {
   /** Restores the window and brings it to the front. A page cannot do that by itself. */
   showWindow(): void;
+  /** Gives the menu bar and the window's frame the page's theme. */
+  setTheme(theme: 'system' | 'light' | 'dark'): void;
 }
 
 export const desktop = (globalThis as { synodDesktop?: Desktop }).synodDesktop ?? null;

@@ -6,7 +6,7 @@
 import { accessSync, constants } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { app, dialog, ipcMain, Menu, safeStorage } from 'electron';
+import { app, dialog, ipcMain, Menu, nativeTheme, safeStorage } from 'electron';
 import { resolveStateDir } from '../cli/state-dir.ts';
 import { makePrivateFolder } from '../engine/computer/private-files.ts';
 import { desktop } from '../engine/computer/system.ts';
@@ -51,6 +51,9 @@ function start(sealing: Sealing | null, firstLink: string | null): void {
   if (app.isPackaged && desktop.registersOwnLinks) app.setAsDefaultProtocolClient('synod');
   quitInOrder(engine, () => window);
   ipcMain.on('synod:show', () => show(null));
+  ipcMain.on('synod:theme', (_event, theme: unknown) => {
+    nativeTheme.themeSource = theme === 'dark' || theme === 'light' ? theme : 'system';
+  });
   app.on('second-instance', (_event, words) => show(screenLinkIn(words)));
   app.on('open-url', (_event, url) => show(screenLinkIn([url])));
   app.on('activate', () => show(null));

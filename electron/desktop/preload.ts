@@ -1,7 +1,10 @@
-/** Gives the page a port to the engine and a way to bring its window to the front, and nothing else. */
+/** Gives the page a port to the engine and ways to raise its window and set its theme, and nothing else. */
 import { contextBridge, ipcRenderer } from 'electron';
 
-contextBridge.exposeInMainWorld('synodDesktop', { showWindow: () => ipcRenderer.send('synod:show') });
+contextBridge.exposeInMainWorld('synodDesktop', {
+  showWindow: () => ipcRenderer.send('synod:show'),
+  setTheme: (theme: string) => ipcRenderer.send('synod:theme', theme),
+});
 ipcRenderer.on('synod:port', (event) => window.postMessage('synod:port', window.origin, event.ports));
 
 /** The part of the page's `window` that is used here. This project is compiled without the DOM types. */

@@ -61,6 +61,13 @@ describe.skipIf(obstacle !== '')('a person at the desktop application', { timeou
     await expect.poll(() => page.url(), PATIENCE).not.toContain('settings');
   });
 
+  it("gives the menu bar the page's theme", async () => {
+    for (const theme of ['light', 'dark', 'system']) {
+      await page.getByRole('button', { name: `Change to ${theme}` }).click();
+      await expect.poll(() => running.app.evaluate(({ nativeTheme }) => nativeTheme.themeSource), PATIENCE).toBe(theme);
+    }
+  });
+
   it('offers to paste where text is written', async () => {
     const offered = await running.app.evaluateHandle(({ Menu }) => {
       const roles: unknown[] = [];
