@@ -1,9 +1,6 @@
-/**
- * Running operations and results, one line each, below the screen. A result stays until it is dismissed or a newer one
- * replaces it.
- */
+/** Running operations, one line each, below the screen. Finished ones are in a drawer that the sidebar opens. */
 import { X } from 'lucide-react';
-import { useEffect, useState } from 'react';
+import { useState } from 'react';
 import { formatDuration } from '../../cluster-node/contract/wording.ts';
 import type { ClusterView, Operation } from '../../electron/contract/model.ts';
 import { dismissLateFailure, type LateFailure, lateFailures } from '../actions/late-failures.ts';
@@ -13,25 +10,50 @@ import { StepMark } from '../actions/step-mark.tsx';
 import { undoOf } from '../actions/undo.ts';
 import { watchedOperations } from '../actions/watched.ts';
 import { fleet } from '../live/fleet.ts';
-import { isRunning } from '../live/operations.ts';
-import { useNow } from '../state/clock.ts';
-import { useStore } from '../state/store.ts';
+import { isRunning, useOperations } from '../live/operations.ts';
+import { engineNow, useNow } from '../state/clock.ts';
+import { createStore, useStore } from '../state/store.ts';
 import { Button } from '../ui/button.tsx';
 import { cn } from '../ui/class-names.ts';
 import { FailureNote } from '../ui/failure-note.tsx';
 import { formatClock } from '../words/format.ts';
-import { endedBefore, resultsIn, sayHow, storeDismissed, storedDismissed } from './results.ts';
+import { failuresAfter, sayHow } from './results.ts';
+
+const drawerOpen = createStore(false);
+
+/** Counts the failures since the window or the drawer was last opened. */
+export function DrawerButton() {
+  const isOpen = useStore(drawerOpen);
+  const finished = useOperations().filter((one) => !isRunning(one));
+  const [seenAtUnixMs, setSeenAt] = useState(engineNow);
+  const failures = isOpen ? 0 : failuresAfter(finished, seenAtUnixMs);
+  if (finished.length === 0) return null;
+  const toggle = () => {
+    drawerOpen.set(!isOpen);
+    setSeenAt(engineNow());
+  };
+  return (
+    <Button
+      look="ghost"
+      className="w-full justify-between px-2 font-normal aria-expanded:bg-raise"
+      aria-expanded={isOpen}
+      data-testid="finished-operations"
+      onClick={toggle}
+    >
+      Finished operations
+      <span aria-live="polite" className={cn('text-xs', failures > 0 ? 'font-semibold text-bad' : 'text-faint')}>
+        {failures > 0 ? `${failures} failed` : finished.length}
+      </span>
+    </Button>
+  );
+}
 
 export function OperationTray() {
   const snapshot = useStore(fleet);
   const watched = useStore(watchedOperations);
   const late = useStore(lateFailures);
-  const [dismissed, setDismissed] = useState(storedDismissed);
-  if (dismissed === null && snapshot !== null) setDismissed(endedBefore(snapshot.operations));
-  useEffect(() => {
-    if (dismissed !== null) storeDismissed(dismissed);
-  }, [dismissed]);
-  const results = snapshot === null || dismissed === null ? [] : resultsIn(snapshot.operations, dismissed);
+  const isOpen = useStore(drawerOpen);
+  const results = useOperations().filter((one) => isOpen || isRunning(one));
   return (
     <section
       aria-label="Operations"
@@ -49,17 +71,17 @@ export function OperationTray() {
             key={operation.operationId}
             operation={operation}
             cluster={snapshot?.clusters.find(({ clusterId }) => clusterId === operation.clusterId) ?? null}
-            onDismiss={() => setDismissed(new Set([...(dismissed ?? []), operation.operationId]))}
+            isNewest={operation === results[0]}
           />
         ))}
     </section>
   );
 }
 
-function Result(props: { operation: Operation; cluster: ClusterView | null; onDismiss: () => void }) {
-  const { operation, cluster, onDismiss } = props;
+function Result(props: { operation: Operation; cluster: ClusterView | null; isNewest: boolean }) {
+  const { operation, cluster, isNewest } = props;
   const { operationId, title, state, endedAtUnixMs } = operation;
-  const undo = undoOf(operation, cluster);
+  const undo = isNewest ? undoOf(operation, cluster) : null;
   const running = isRunning(operation);
   return (
     <article
@@ -89,9 +111,6 @@ function Result(props: { operation: Operation; cluster: ClusterView | null; onDi
       )}
       <Button look="ghost" size="sm" onClick={() => openedOperation.set(operationId)} aria-label={`Steps of ${title}`}>
         Steps
-      </Button>
-      <Button look="ghost" size="icon" className="-ml-2" aria-label={`Dismiss ${title}`} onClick={onDismiss}>
-        <X aria-hidden className="size-3.5" />
       </Button>
     </article>
   );

@@ -1,30 +1,21 @@
 import { expect, it } from 'vitest';
 import type { Operation } from '../../electron/contract/model.ts';
-import { endedBefore, resultsIn, sayHow } from './results.ts';
+import { failuresAfter, sayHow } from './results.ts';
 
-const operation = (operationId: string, state: Operation['state']) => ({ operationId, state }) as Operation;
-const shown = (operations: readonly Operation[], dismissed: readonly string[] = []) =>
-  resultsIn(operations, new Set(dismissed)).map(({ operationId }) => operationId);
+const operation = (endedAtUnixMs: number | null, state: Operation['state']) => ({ endedAtUnixMs, state }) as Operation;
 
-it('shows running operations, the last result, and each failure until it is dismissed', () => {
-  const operations = [
-    operation('running', 'running'),
-    operation('newest', 'succeeded'),
-    operation('older', 'succeeded'),
-    operation('failed', 'failed'),
-    operation('unknown', 'unknown'),
+it('counts what has not succeeded since the operator last looked', () => {
+  const since = [
+    operation(null, 'running'),
+    operation(9, 'succeeded'),
+    operation(8, 'failed'),
+    operation(7, 'unknown'),
   ];
-  expect(shown(operations)).toEqual(['running', 'newest', 'failed', 'unknown']);
-  expect(shown(operations, ['newest', 'failed'])).toEqual(['running', 'unknown']);
-});
-
-it('shows nothing that ended before the window was opened', () => {
-  const operations = [operation('running', 'running'), operation('failed', 'failed')];
-  expect(shown(operations, [...endedBefore(operations)])).toEqual(['running']);
+  expect(failuresAfter([...since, operation(5, 'failed')], 5)).toBe(2);
 });
 
 it("gives a drill's verdict once", () => {
-  const ended = { ...operation('o-1', 'failed'), outcome: 'Aborted: the drill was stopped.' };
+  const ended = { ...operation(1, 'failed'), outcome: 'Aborted: the drill was stopped.' };
   expect(sayHow({ ...ended, kind: 'drillRun' })).toBe('Aborted: the drill was stopped.');
   expect(sayHow({ ...ended, kind: 'nodeStop', outcome: 'No answer.' })).toBe('failed: No answer.');
 });

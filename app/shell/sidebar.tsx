@@ -14,6 +14,7 @@ import { plural } from '../words/format.ts';
 import { BackButtons } from './back-buttons.tsx';
 import { IncidentBell } from './incident-bell.tsx';
 import { keyHelpOpen, openPalette } from './keys.ts';
+import { DrawerButton } from './operation-tray.tsx';
 
 export function Sidebar({ route }: { route: Route }) {
   const snapshot = useStore(fleet);
@@ -86,6 +87,7 @@ export function Sidebar({ route }: { route: Route }) {
       ))}
       {snapshot?.clusters.length === 0 && <p className="px-2.5 py-1 text-xs text-faint">none yet</p>}
       <div className="mt-auto pt-4">
+        {snapshot !== null && <DrawerButton />}
         <Entry
           href={formatRoute({ screen: 'settings' })}
           current={route.screen === 'settings' || route.screen === 'gallery'}

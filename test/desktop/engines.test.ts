@@ -92,6 +92,7 @@ describe.skipIf(obstacle !== '')('the desktop application beside other programs'
     await page.getByTestId('cluster-card').waitFor(PATIENCE);
     await quit();
     await expect.poll(() => asked.jsonValue(), PATIENCE).toEqual([expect.stringMatching(/is still running/)]);
+    await cluster.at('finished-operations').click({ timeout: 90_000 });
     await expect.poll(() => cluster.at('operation-tray').innerText(), { timeout: 90_000 }).toMatch(/succeeded/);
     await quit();
     await expect.poll(() => asked.jsonValue(), PATIENCE).toHaveLength(2);
