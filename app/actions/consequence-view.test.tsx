@@ -15,5 +15,5 @@ it('says where to find the remedy of a refusal', () => {
     expectedUnavailabilityMs: 0,
   };
   const html = renderToStaticMarkup(<ConsequenceView consequence={consequence as Consequence} cluster={null} />);
-  expect(html).toContain('tab “Nodes”');
+  expect(html).toContain('Nodes › Status');
 });

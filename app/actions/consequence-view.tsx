@@ -7,7 +7,7 @@ import type { ClusterView } from '../../electron/contract/model.ts';
 import { cn } from '../ui/class-names.ts';
 import { Sentences } from '../ui/sentences.tsx';
 import { Swatch } from '../ui/swatch.tsx';
-import { hintsFor } from '../words/next-step.ts';
+import { hintsFor } from '../ui/hints.tsx';
 import { writeLossOf } from './write-loss.ts';
 
 export function ConsequenceView(props: { consequence: Consequence; cluster: ClusterView | null; compact?: boolean }) {

@@ -73,11 +73,11 @@ function wayOf(
     replaceAuthority: dialog('Replace the certificates…', 'rotate'),
     replaceLostAuthority: dialog('Replace the certificates…', 'rotate'),
     useCa: dialog('Replace the certificates…', 'rotate'),
-    continueAuthority: dialog('Continue the new authority…', 'rotate'),
-    finishAuthority: dialog('Finish the new authority…', 'rotate'),
+    continueAuthority: dialog('Continue the new CA…', 'rotate'),
+    finishAuthority: dialog('Finish the new CA…', 'rotate'),
     restoreInPlace: dialog('Restore a backup…', 'restoreInPlace'),
     showStatus: tab('Status of the cluster', 'overview'),
-    showClients: tab('Who calls', 'clients'),
+    showClients: tab('Show the clients', 'clients'),
     showAccess: tab('Access for clients', 'access'),
     showPlan: tab('Review the plan', 'settings'),
     applyPlan: tab('Review the plan', 'settings'),
@@ -96,7 +96,7 @@ function wayOf(
     moveNode: members(`Move ${name}…`, 'move'),
     replaceNode: members(`Replace ${name}…`, 'replace'),
     removeNode: members(`Remove ${name}…`, 'remove'),
-    showLog: { label: `Journal of ${name}`, run: () => goTo({ screen: 'cluster', clusterId, tab: 'journal', nodeId }) },
+    showLog: { label: `Logs of ${name}`, run: () => goTo({ screen: 'cluster', clusterId, tab: 'journal', nodeId }) },
     showHost: { label: `Go to ${host ?? 'its host'}`, run: () => goTo({ screen: 'host', hostId, tab: 'overview' }) },
   };
   return ofNode[kind] ?? ofCluster[kind];

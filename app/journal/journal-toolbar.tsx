@@ -49,7 +49,7 @@ export function JournalToolbar(props: {
         {props.children}
       </div>
       <div className="ml-auto flex items-end gap-1.5">
-        <GoToTime label="Go to a time in the journal" now={engineNow} onMoment={props.onMoment} className="h-8" />
+        <GoToTime label="Go to a time in the logs" now={engineNow} onMoment={props.onMoment} className="h-8" />
         {newLines === null ? (
           <Button onClick={props.onHold} data-testid="journal-hold">
             <Pause aria-hidden className="size-4" /> Pause

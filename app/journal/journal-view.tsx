@@ -53,7 +53,7 @@ export function JournalView({ of, name, lanes, only = null }: JournalViewProps) 
   const chosen = selected === null ? undefined : shown.find((line) => keyOf(line) === selected);
   const text = () => journalText(shown, byId);
   return (
-    <section aria-label="Journal" className="flex min-h-[calc(100vh-200px)] flex-col gap-2.5">
+    <section aria-label="Logs" className="flex min-h-[calc(100vh-200px)] flex-col gap-2.5">
       <JournalToolbar
         filter={filter}
         onFilter={setFilter}

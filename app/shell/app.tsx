@@ -4,7 +4,7 @@ import { ActionDialog, OperationDialog } from '../actions/action-dialog.tsx';
 import { RecoveryDialog } from '../actions/recovery/recovery-dialog.tsx';
 import { fleet } from '../live/fleet.ts';
 import { type Route } from '../route/route.ts';
-import { useRoute } from '../route/router.ts';
+import { moveTo, useRoute } from '../route/router.ts';
 import { AuditScreen } from '../screens/audit/audit-screen.tsx';
 import { ClusterScreen } from '../screens/cluster/cluster-screen.tsx';
 import { FleetScreen } from '../screens/fleet/fleet-screen.tsx';
@@ -42,6 +42,7 @@ export function App() {
   useStore(timeZone.store);
   useEffect(listenToKeys, []);
   usePageTitle(route);
+  useIdInAddress(route);
   return (
     <CSPProvider disableStyleElements>
       <div className="grid h-full grid-cols-[208px_minmax(0,1fr)] grid-rows-[minmax(0,1fr)_auto]">
@@ -96,6 +97,17 @@ export function BundleApp() {
       </main>
     </CSPProvider>
   );
+}
+
+/** The engine's remedies give names, so links made from them have a name in place of the id. */
+function useIdInAddress(route: Route): void {
+  const isNamed = ({ name }: { name: string }) => name === subjectOf(route);
+  const clusterId = useStore(fleet, (value) => value?.clusters.find(isNamed)?.clusterId);
+  const hostId = useStore(fleet, (value) => value?.hosts.find(isNamed)?.hostId);
+  useEffect(() => {
+    if (route.screen === 'cluster' && clusterId) moveTo({ ...route, clusterId });
+    if (route.screen === 'host' && hostId) moveTo({ ...route, hostId });
+  }, [route, clusterId, hostId]);
 }
 
 /** When this changes, the screen starts with fresh state. A cluster's dialogs keep theirs across its tabs. */

@@ -52,6 +52,8 @@ export function Dialog(props: {
       <Base.Portal>
         <Base.Backdrop className="fixed inset-0 z-40 bg-shade transition-opacity duration-150 data-[ending-style]:opacity-0 data-[starting-style]:opacity-0" />
         <Base.Popup
+          // It would cover the page that a link leads to.
+          onClick={({ target }) => target instanceof Element && target.closest('a[href^="#/"]') && props.onClose()}
           className={cn(
             'fixed top-[8vh] left-1/2 z-50 flex max-h-[84vh] max-w-[calc(100vw-48px)] -translate-x-1/2 flex-col rounded-xl border border-edge/70 bg-panel shadow-2xl shadow-black/40 outline-none transition-[opacity,scale] duration-150 data-[ending-style]:scale-[0.98] data-[ending-style]:opacity-0 data-[starting-style]:scale-[0.98] data-[starting-style]:opacity-0',
             widths[props.size ?? 'md'],

@@ -2,11 +2,12 @@ import { ChevronRight, OctagonAlert } from 'lucide-react';
 import { useState } from 'react';
 import type { Failure } from '../../electron/contract/model.ts';
 import { failureOf } from '../state/failure.ts';
-import { nextStepOf } from '../words/next-step.ts';
+import { hintsFor } from './hints.tsx';
 import { Button } from './button.tsx';
 import { cn } from './class-names.ts';
 import { RunbookLinks } from './runbook-link.tsx';
 import { ScrollRegion } from './scroll-region.tsx';
+import { Prose } from './prose.tsx';
 
 /** A failure: what failed, where, with which command, and what to do. The raw output can be unfolded. Also takes a call's `error`. */
 export function FailureNote({ failure: given, className }: { failure: Failure | Error | null; className?: string }) {
@@ -18,15 +19,16 @@ export function FailureNote({ failure: given, className }: { failure: Failure | 
     <div role="alert" className={cn('rounded-lg border border-bad/50 bg-badwash px-3 py-2.5', className)}>
       <p className="flex gap-2 font-medium">
         <OctagonAlert aria-hidden className="mt-0.5 size-4 shrink-0 text-bad" />
-        <span className="min-w-0 whitespace-pre-line [overflow-wrap:anywhere]">{failure.message}</span>
+        <Prose className="min-w-0 whitespace-pre-line [overflow-wrap:anywhere]" text={failure.message} />
       </p>
       <dl className="mt-1.5 ml-6 grid grid-cols-[auto_1fr] gap-x-3 gap-y-0.5 text-xs text-dim">
         <Line term="host" value={failure.host} />
         <Line term="step" value={failure.step} />
         <Line term="command" value={failure.command} mono />
         <Line term="exit code" value={failure.exitCode === null ? null : String(failure.exitCode)} mono />
-        <Line term="what to do" value={nextStepOf(failure)} strong />
+        <Line term="what to do" value={failure.nextStep} strong />
       </dl>
+      <p className="ml-6 text-xs">{hintsFor(failure.remedies)}</p>
       <RunbookLinks remedies={failure.remedies} className="mt-1 ml-6 text-xs" />
       {raw !== '' && (
         <div className="mt-1.5 ml-4">
@@ -57,7 +59,7 @@ function Line(props: { term: string; value: string | null; mono?: boolean; stron
           props.strong === true && 'whitespace-pre-line text-text',
         )}
       >
-        {props.value}
+        {props.mono ? props.value : <Prose text={props.value} />}
       </dd>
     </>
   );

@@ -1,5 +1,5 @@
 import type { Remedy } from '../../electron/contract/remedies.ts';
-import { hintsFor } from '../words/next-step.ts';
+import { hintsFor } from './hints.tsx';
 import { RunbookLinks } from './runbook-link.tsx';
 import { Sentences } from './sentences.tsx';
 

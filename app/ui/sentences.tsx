@@ -1,5 +1,7 @@
 import { CircleX, OctagonAlert, TriangleAlert } from 'lucide-react';
+import type { ReactNode } from 'react';
 import { cn } from './class-names.ts';
+import { Prose } from './prose.tsx';
 
 const looks = {
   refusal: { icon: CircleX, mark: 'text-bad', box: 'border-bad/50 bg-badwash' },
@@ -12,7 +14,7 @@ export function Sentences(props: {
   items: readonly string[];
   tone: keyof typeof looks;
   title?: string;
-  hints?: readonly string[];
+  hints?: readonly ReactNode[];
 }) {
   const { items, tone, title, hints = [] } = props;
   if (items.length === 0 && title === undefined) return null;
@@ -24,15 +26,11 @@ export function Sentences(props: {
         {items.map((item) => (
           <li key={item} className="flex gap-2">
             <Icon aria-label={tone} className={cn('mt-0.5 size-4 shrink-0', mark)} />
-            <span className="min-w-0 [overflow-wrap:anywhere]">{item}</span>
+            <Prose className="min-w-0 [overflow-wrap:anywhere]" text={item} />
           </li>
         ))}
       </ul>
-      {hints.map((hint) => (
-        <p key={hint} className="mt-1 ml-6 [overflow-wrap:anywhere]">
-          {hint}
-        </p>
-      ))}
+      <p className="ml-6">{hints}</p>
     </div>
   );
 }

@@ -78,7 +78,7 @@ describe.skipIf(!runs)('the console', () => {
     await page.keyboard.press('End');
     await page.keyboard.press('ArrowLeft');
     await shown(at('slot-judgement'), /Chosen/);
-    await shown(at('slot-detail'), /Decided between .*put load\//s);
+    await shown(at('slot-detail'), /Chosen between .*put load\//s);
     for (const name of nodeNames) await shown(at(`copy-${name}`), /applied\s+\d+\.\d/);
     const slot = Number(/\/log\/(\d+)$/.exec(page.url())?.[1]);
     await at('go-to-slot').fill(String(slot - 40));
@@ -147,11 +147,14 @@ describe.skipIf(!runs)('the console', () => {
     await shown(at('outage'), new RegExp(`Writes have stopped[^]*${first} and ${second} on .* are stopped`));
     expect(await tabsTop(), 'trouble does not move the page').toBe(whileWell);
     await expect.poll(() => cluster.condition(running), PATIENCE).toBe('waits for a quorum');
+    await shown(at('operation-tray'), /^$/);
+    await at('finished-operations').click();
     await shown(at('operation-tray'), new RegExp(`Stop ${second} on demo`));
     for (const colorScheme of ['dark', 'light'] as const) {
       await console.page.emulateMedia({ colorScheme });
       expect(await axeFinds(console.page), colorScheme).toEqual([]);
     }
+    await at('finished-operations').click();
     await at('outage-end').click();
     await shown(at('preview-run'), new RegExp(`^Start ${first} and ${second}$`));
     await cluster.runPreviewed();
@@ -233,7 +236,7 @@ describe.skipIf(!runs)('the console', () => {
     expect(lines.length).toBeGreaterThan(0);
     for (const line of lines) expect(line).toMatch(/^(?!.*node-1).*sees node-\d as leader/s);
     await at('journal-filter').fill('nobody wrote this');
-    await shown(console.page.getByRole('region', { name: 'Journal' }), /No line matches the filter/);
+    await shown(console.page.getByRole('region', { name: 'Logs' }), /No line matches the filter/);
   }, 60_000);
 
   it('shows a real host with its disks, its node, and what it cannot tell', async () => {
@@ -246,8 +249,8 @@ describe.skipIf(!runs)('the console', () => {
     await tab('Setup').click();
     await console.page.getByRole('button', { name: 'Check this host' }).click();
     await console.page.getByRole('list', { name: 'Check' }).waitFor(PATIENCE);
-    await tab('Journal').click();
-    await shown(console.page.getByRole('region', { name: 'Journal' }), /lines? since|Nothing has been written yet/);
+    await tab('Logs').click();
+    await shown(console.page.getByRole('region', { name: 'Logs' }), /lines? since|Nothing has been written yet/);
   }, 60_000);
 
   it('has a shell on a host, and says when it has ended', async () => {

@@ -167,7 +167,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
       await link(name).click();
     await screen.at('journal-follow').waitFor(PATIENCE);
     await link('Incidents').click();
-    await screen.button(/^Journal$/).click();
+    await screen.button(/^Logs$/).click();
     await screen.shown(screen.at('journal-lines'), /node-\d/);
     expect(['from', 'to', 'at'].map(setting)).toEqual([from, to, at]);
     expect(screen.complaints).toEqual([]);

@@ -182,10 +182,10 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     await isAt('#/fleet');
     await tabTo(link('host-1'));
     await press('Enter');
-    for (const tab of ['Hardware', 'Journal', 'Setup', 'Overview']) {
+    for (const tab of ['Hardware', 'Logs', 'Setup', 'Overview']) {
       await tabTo(link(tab));
       await press('Enter');
-      await isAt(`#/host/h-host0001/${tab.toLowerCase()}`);
+      await isAt(`#/host/h-host0001/${tab === 'Logs' ? 'journal' : tab.toLowerCase()}`);
     }
     await tabTo(link('Settings'));
     await press('Enter');
@@ -231,7 +231,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     await shown(page.getByTestId('key-detail'), /config\/limits/);
     await press('d');
     await shown(page.getByTestId('key-list'), /^config\//);
-    await page.goto(`${engine.url}/#/host/h-host0003/journal`);
+    await page.goto(`${engine.url}/#/host/host-3/journal`);
     await shown(page.getByTestId('journal-lines'), /sshd.*Accepted publickey/s);
     await page.goto(`${engine.url}/#/host/h-nobody01`);
     await shown(page.locator('main'), /Host not found/);

@@ -226,7 +226,7 @@ describe('a drill', { timeout: 240_000 }, () => {
     await cluster.start(LONG);
     await faultHolds();
     await screen.at('drill-live').waitFor();
-    await screen.shown(screen.at('drill-live'), /Longest write gap\s+\d/);
+    await screen.shown(screen.at('drill-live'), /Longest write downtime\s+\d/);
     await screen.at('drills').getByRole('button', { name: /^Stop/ }).click();
     await screen.button('Open the report').click();
     await screen.shown(

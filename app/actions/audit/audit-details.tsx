@@ -4,7 +4,8 @@ import type { AuditEntry } from '../../../electron/contract/audit.ts';
 import { breakable } from '../../ui/breakable.tsx';
 import { ScrollRegion } from '../../ui/scroll-region.tsx';
 import { formatDateTime } from '../../words/format.ts';
-import { nextStepOf } from '../../words/next-step.ts';
+import { hintsFor } from '../../ui/hints.tsx';
+import { Prose } from '../../ui/prose.tsx';
 import { StepMark } from '../step-mark.tsx';
 
 /** One audit entry in full: its steps, and each command with host and exit code. */
@@ -22,7 +23,10 @@ export function AuditDetails({ entry }: { entry: AuditEntry }) {
       {nextStep && (
         <div>
           <p className="eyebrow mb-1">Advice at that time</p>
-          <p className="text-xs whitespace-pre-line [overflow-wrap:anywhere]">{nextStepOf({ nextStep, remedies })}</p>
+          <p className="text-xs whitespace-pre-line [overflow-wrap:anywhere]">
+            <Prose text={nextStep} />
+            {hintsFor(remedies)}
+          </p>
         </div>
       )}
       {steps.length > 0 && (

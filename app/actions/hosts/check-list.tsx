@@ -1,6 +1,7 @@
 import { Check, CircleHelp, TriangleAlert, X } from 'lucide-react';
 import type { CheckItem } from '../../../electron/contract/checks.ts';
 import { cn } from '../../ui/class-names.ts';
+import { Prose } from '../../ui/prose.tsx';
 import { CheckFixView } from './check-fix.tsx';
 
 export const verdictLooks = {
@@ -25,7 +26,7 @@ export function CheckList(props: { hostId: string; items: readonly CheckItem[]; 
             <span className="font-medium">{item.check}</span>
             <span className="min-w-0 text-dim">
               <span className="break-words">{item.found}</span>
-              {item.nextStep !== null && <span className="block text-text">{item.nextStep}</span>}
+              {item.nextStep !== null && <Prose className="block text-text" text={item.nextStep} />}
               {item.fix !== null && (
                 <CheckFixView hostId={props.hostId} check={item.check} fix={item.fix} onFixed={props.onFixed} />
               )}

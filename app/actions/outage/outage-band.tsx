@@ -5,6 +5,7 @@ import type { Outage } from '../../live/outages.ts';
 import { useAtNow } from '../../state/clock.ts';
 import { cn } from '../../ui/class-names.ts';
 import { RunbookLink } from '../../ui/runbook-link.tsx';
+import { Prose } from '../../ui/prose.tsx';
 import { formatClock } from '../../words/format.ts';
 import { nextMoveOf } from './next-move.ts';
 import { isTrialDown, RestartTrial } from './restart-trial.tsx';
@@ -34,7 +35,7 @@ export function OutageBand({ cluster, outage }: { cluster: ClusterView; outage: 
         {outage.isWitnessed && <Since at={outage.sinceUnixMs} />}
       </p>
       <p className="font-medium">{cause ?? detail}</p>
-      {nextStep !== null && <p className="text-dim">{nextStep}</p>}
+      {nextStep !== null && <Prose className="block text-dim" text={nextStep} />}
       <div className="flex flex-wrap items-center gap-2">
         {isTrialDown(cluster) && <RestartTrial cluster={cluster} />}
         <WayButtons ways={ways} />

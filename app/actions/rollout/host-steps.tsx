@@ -6,6 +6,7 @@ import { breakable } from '../../ui/breakable.tsx';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { ScrollRegion } from '../../ui/scroll-region.tsx';
+import { plural } from '../../words/format.ts';
 import { DiffLines } from './diff-lines.tsx';
 
 type Step = HostPlan['steps'][number];
@@ -119,7 +120,7 @@ function isFolded({ diff }: Step): boolean {
 
 /** For something new, the reason is obvious, so the size of the diff is shown instead. */
 function whyOf({ change, why, diff }: Step): string {
-  return change !== 'create' ? why : diff === null ? '' : `${diff.split('\n').length} lines`;
+  return change !== 'create' ? why : diff === null ? '' : plural(diff.split('\n').length, 'line');
 }
 
 function keyOf(step: Step): string {

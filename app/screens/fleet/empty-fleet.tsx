@@ -5,6 +5,7 @@ import { calls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { Segmented } from '../../ui/segmented.tsx';
+import { Prose } from '../../ui/prose.tsx';
 import { useTryIt } from './use-try-it.ts';
 
 const TRIAL =
@@ -20,7 +21,9 @@ export function EmptyFleet({ onAddHost, onImport }: { onAddHost: () => void; onI
       <div className="surface flex flex-col gap-3 border-accent/50 p-6">
         <MonitorPlay aria-hidden className="size-7 text-accent" strokeWidth={1.6} />
         <h2 className="text-lg font-semibold">Try it on this computer</h2>
-        <p className="text-dim">{obstacle === undefined ? TRIAL : `${obstacle.message} ${obstacle.nextStep}`}</p>
+        <p className="text-dim">
+          {obstacle === undefined ? TRIAL : <Prose text={`${obstacle.message} ${obstacle.nextStep}`} />}
+        </p>
         <div className="mt-auto flex flex-wrap items-center gap-3 pt-2">
           <Button
             needsEngine

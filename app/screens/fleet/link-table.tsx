@@ -8,6 +8,7 @@ import type { CheckLink } from '../../../electron/contract/checks.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { verdictLooks } from '../../actions/hosts/check-list.tsx';
 import { cn } from '../../ui/class-names.ts';
+import { Prose } from '../../ui/prose.tsx';
 
 const worstOf = ['fail', 'unknown', 'warn', 'pass'] as const;
 
@@ -57,7 +58,7 @@ export function LinkTable({ hosts, links }: { hosts: readonly HostView[]; links:
                 <span className="text-text">
                   {nameOf.get(link.fromHostId)} → {nameOf.get(link.toHostId)}, port {link.port}
                 </span>
-                : {link.found}. {link.nextStep}
+                : {link.found}. <Prose text={link.nextStep ?? ''} />
               </span>
             </li>
           ))}

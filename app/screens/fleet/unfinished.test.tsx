@@ -7,5 +7,5 @@ it('says once where an unfinished change of members is continued', () => {
   const remedies = [{ kind: 'addNode' }, { kind: 'removeNode' }] as const;
   const html = renderToStaticMarkup(<Unfinished cluster={{ unfinished, remedies }} />);
   expect(html).toContain(unfinished[0]);
-  expect(html.match(/tab “Nodes”/g)).toHaveLength(1);
+  expect(html.match(/Nodes › Status/g)).toHaveLength(1);
 });

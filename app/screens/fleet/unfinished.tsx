@@ -1,5 +1,5 @@
 import type { ClusterView } from '../../../electron/contract/model.ts';
-import { hintsFor } from '../../words/next-step.ts';
+import { hintsFor } from '../../ui/hints.tsx';
 
 /** The changes of a cluster that did not finish, and where to continue them. */
 export function Unfinished({ cluster }: { cluster: Pick<ClusterView, 'unfinished' | 'remedies'> }) {
@@ -10,11 +10,7 @@ export function Unfinished({ cluster }: { cluster: Pick<ClusterView, 'unfinished
           {sentence}
         </p>
       ))}
-      {hintsFor(cluster.remedies).map((hint) => (
-        <p key={hint} className="mt-1 text-dim">
-          {hint}
-        </p>
-      ))}
+      <p className="text-dim empty:hidden">{hintsFor(cluster.remedies)}</p>
     </>
   );
 }

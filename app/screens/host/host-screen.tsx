@@ -24,7 +24,7 @@ import { VerdictSentence } from './verdict-sentence.tsx';
 const tabNames: Record<HostTab, string> = {
   overview: 'Overview',
   hardware: 'Hardware',
-  journal: 'Journal',
+  journal: 'Logs',
   setup: 'Setup',
 };
 

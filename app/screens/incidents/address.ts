@@ -15,7 +15,7 @@ export const comparisons = [
 
 export const listings = [
   { value: 'events', label: 'Events' },
-  { value: 'journal', label: 'Journal' },
+  { value: 'journal', label: 'Logs' },
   { value: 'actions', label: 'Actions' },
 ] as const;
 

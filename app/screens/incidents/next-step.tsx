@@ -5,6 +5,7 @@ import { waysOf } from '../../actions/remedy-ways.ts';
 import { useCluster } from '../../live/fleet.ts';
 import { goToQuery } from '../../route/router.ts';
 import { RunbookLinks } from '../../ui/runbook-link.tsx';
+import { Prose } from '../../ui/prose.tsx';
 
 /** `clusterId` null: the cause is from a bundle, whose cluster cannot be reached from here. */
 export function NextStep({ finding, clusterId }: { finding: Finding; clusterId: string | null }) {
@@ -15,7 +16,7 @@ export function NextStep({ finding, clusterId }: { finding: Finding; clusterId: 
   const journals = remedies
     .filter(({ kind }) => kind === 'showLog')
     .map(({ node = 'the node' }) => ({
-      label: `Journal of ${node}`,
+      label: `Logs of ${node}`,
       run: () =>
         goToQuery({
           list: 'journal',
@@ -26,7 +27,7 @@ export function NextStep({ finding, clusterId }: { finding: Finding; clusterId: 
   return (
     <div className="flex flex-wrap items-center gap-x-2 gap-y-1" data-testid="cause-next-step">
       <p className="mr-1">
-        <b className="font-medium">What to do:</b> {nextStep}
+        <b className="font-medium">What to do:</b> <Prose text={nextStep} />
       </p>
       {cluster !== null && <WayButtons ways={[...waysOf(others, cluster), ...journals]} />}
       <RunbookLinks remedies={remedies} />

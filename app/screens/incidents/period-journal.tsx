@@ -60,7 +60,7 @@ export function PeriodJournalCard(props: {
           </Button>
         )}
       </div>
-      <Dialog open={showsMissing} onClose={() => setShowsMissing(false)} title="Missing from the journal">
+      <Dialog open={showsMissing} onClose={() => setShowsMissing(false)} title="Missing from the logs">
         <Missing texts={journal.missing} />
       </Dialog>
       {lines.length === 0 ? (

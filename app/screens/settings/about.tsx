@@ -28,7 +28,7 @@ export function About() {
       </Setting>
       <Setting
         name="State folder"
-        hint="Contains the fleet, trusted host keys, history and the clusters' certificate authorities. Back it up."
+        hint="Contains the fleet, trusted host keys, history and the clusters' CA keys. Back it up."
       >
         {said(last?.stateFolder)}
       </Setting>

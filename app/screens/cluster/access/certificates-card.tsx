@@ -1,4 +1,4 @@
-/** When the cluster's certificates expire, and the ways to replace them and to keep the authority's key. */
+/** When the cluster's certificates expire, and the ways to replace them and to keep the CA key. */
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../../electron/contract/certificates.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { openClusterDialog } from '../../../actions/requests.ts';
@@ -12,15 +12,15 @@ import { CertificateTable } from './certificate-table.tsx';
 const replacements = {
   none: null,
   interrupted: 'A replacement was interrupted.',
-  paused: 'A new authority waits for the clients to move.',
-  keepsFormer: 'A new authority waits for the clients to move.',
-  superseded: 'Another console began to replace the authority.',
+  paused: 'A new CA waits for the clients to move.',
+  keepsFormer: 'A new CA waits for the clients to move.',
+  superseded: 'Another console began to replace the CA.',
 };
 
 const authorityKeys = {
-  copied: 'The key of the certificate authority for another console, encrypted with a passphrase.',
-  onlyHere: <span className="font-medium text-warn">This computer has the only copy of the authority's key.</span>,
-  missing: "The authority's key is not on this computer. Import it, or replace the certificates.",
+  copied: 'The CA key for another console, encrypted with a passphrase.',
+  onlyHere: <span className="font-medium text-warn">This computer has the only copy of the CA key.</span>,
+  missing: 'The CA key is not on this computer. Import it, or replace the certificates.',
 };
 
 export function CertificatesCard({ cluster }: { cluster: ClusterView }) {
@@ -40,7 +40,7 @@ export function CertificatesCard({ cluster }: { cluster: ClusterView }) {
           onClick={() => openClusterDialog('rotate', clusterId)}
         />
         <WorkRow
-          title="Export the authority's key"
+          title="Export the CA key"
           verb="Export"
           said={authorityKeys[keys?.authorityKey ?? 'copied']}
           testId="maintain-exportKeys"

@@ -40,13 +40,13 @@ function Trust({ ca, clientCas, issued, revoked, onWish }: ClusterTrust & { onWi
     <>
       <p className="pb-2 text-xs text-dim [overflow-wrap:anywhere]">
         {ca === null
-          ? "Clients verify the nodes with the cluster's own authority."
+          ? "Clients verify the nodes with the cluster's own CA."
           : `Clients verify the nodes with the root ${ca.root}, through ${ca.subject}, until ${formatDate(ca.untilUnixMs)}.`}
         {ca?.hasKey === false && <span className="font-medium text-warn"> Its key is not on this computer.</span>}
       </p>
       <ul className="border-t border-line">
         <WorkRow
-          title="Trust a further authority"
+          title="Trust another CA"
           verb="Add"
           said="Its clients are admitted. It cannot vouch for a node or a console."
           testId="client-ca-add"
@@ -60,10 +60,7 @@ function Trust({ ca, clientCas, issued, revoked, onWish }: ClusterTrust & { onWi
           onClick={() => onWish('revoke')}
         />
       </ul>
-      <ScrollRegion
-        label="Authorities and certificates of clients"
-        className="max-h-64 overflow-y-auto -outline-offset-2"
-      >
+      <ScrollRegion label="CAs and certificates of clients" className="max-h-64 overflow-y-auto -outline-offset-2">
         <ul>
           {clientCas.map(({ subject, fingerprint, untilUnixMs }) => (
             <Row

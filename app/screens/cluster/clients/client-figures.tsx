@@ -21,16 +21,16 @@ export function ClientFigures({ nodes }: { nodes: readonly NodeView[] }) {
   const idle = counting.length === 0 ? null : 'none';
   return (
     <KeyFigureRow isCurrent={useEngineReached()}>
-      <KeyFigure term="Calls" note={`${recently} ${part}`}>
+      <KeyFigure term="Requests" note={`${recently} ${part}`}>
         {sum(({ recent }) => totalOf(recent.calls))}
       </KeyFigure>
-      <KeyFigure term="Failed calls" note={recently}>
+      <KeyFigure term="Failed requests" note={recently}>
         {sum(({ recent }) => failuresIn(recent.calls))}
       </KeyFigure>
       <KeyFigure term="Refused handshakes" note={recently}>
         {sum(({ recent }) => totalOf(recent.refusedHandshakes))}
       </KeyFigure>
-      <KeyFigure term="Call p99, worst" note={p99s.length === 0 ? '' : 'ms'}>
+      <KeyFigure term="Latency p99, worst" note={p99s.length === 0 ? '' : 'ms'}>
         {p99s.length === 0 ? idle : formatMs(Math.max(...p99s))}
       </KeyFigure>
       <KeyFigure term="Connections">{sum(({ connections }) => connections)}</KeyFigure>

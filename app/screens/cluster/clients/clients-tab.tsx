@@ -45,7 +45,7 @@ export function ClientsTab({ cluster }: { cluster: ClusterView }) {
       <div className="flex flex-wrap items-center gap-x-3 gap-y-1.5 text-xs text-dim">
         <PeriodLine period={period} />
         <Segmented
-          label="Calls to"
+          label="Requests to"
           value={node?.nodeId ?? ''}
           options={[{ value: '', label: 'All nodes' }, ...nodeOptions]}
           onChange={setChosen}
@@ -53,7 +53,7 @@ export function ClientsTab({ cluster }: { cluster: ClusterView }) {
         <Segmented
           label="Sort by"
           value={by}
-          options={rankingNames.map((value) => ({ value, label: `Most ${value}` }))}
+          options={rankingNames.map((value) => ({ value, label: `Most ${value === 'calls' ? 'requests' : value}` }))}
           onChange={setBy}
         />
       </div>
@@ -83,7 +83,7 @@ function useTraffic(question: TrafficQuestion) {
 
 function PeriodLine({ period }: { period: Period | undefined }) {
   if (period === undefined)
-    return <p className="mr-auto">The last minute. Drag over a chart to see who called at that time.</p>;
+    return <p className="mr-auto">The last minute. Drag over a chart to see the clients of that time.</p>;
   const { fromUnixMs, toUnixMs } = period;
   return (
     <p className="mr-auto">
@@ -100,7 +100,7 @@ const nothing = { fromUnixMs: 0, toUnixMs: 0, clients: [], methods: [], prefixes
 
 function Lists({ report, sizes }: { report: TrafficReport | null; sizes: ReactNode }) {
   const tables = trafficTables(report ?? { ...nothing, countedBy: [], notKnown: [] }, (at) => formatClock(at));
-  const empty = report?.countedBy.length ? 'No calls.' : 'Unknown.';
+  const empty = report?.countedBy.length ? 'No requests.' : 'Unknown.';
   const wide = 'max-[1700px]:col-span-full';
   const few = (table: ClientTable) => ({ ...table, rows: table.rows.slice(0, REQUEST_ROWS) });
   return (

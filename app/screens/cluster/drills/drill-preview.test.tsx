@@ -12,5 +12,5 @@ it('says where to start the nodes that a drill needs', () => {
     refusals: ['node-2 and node-3 are stopped.'],
     remedies: [{ kind: 'startNode', node: 'node-2' }],
   };
-  expect(renderToStaticMarkup(<DrillPreviewView preview={preview as DrillPreview} />)).toContain('tab “Nodes”');
+  expect(renderToStaticMarkup(<DrillPreviewView preview={preview as DrillPreview} />)).toContain('Nodes › Status');
 });

@@ -1,6 +1,6 @@
 /** When a drill passes or is aborted, and what keeps it from running. */
 import type { DrillPreview } from '../../../../electron/contract/drills.ts';
-import { hintsFor } from '../../../words/next-step.ts';
+import { hintsFor } from '../../../ui/hints.tsx';
 
 export function DrillPreviewView({ preview }: { preview: DrillPreview }) {
   return (
@@ -22,11 +22,7 @@ export function DrillPreviewView({ preview }: { preview: DrillPreview }) {
       {preview.refusals.length > 0 && (
         <p className="text-xs text-bad">It cannot run now. {preview.refusals.join(' ')}</p>
       )}
-      {hintsFor(preview.remedies).map((hint) => (
-        <p key={hint} className="text-xs">
-          {hint}
-        </p>
-      ))}
+      <p className="text-xs empty:hidden">{hintsFor(preview.remedies)}</p>
     </div>
   );
 }

@@ -66,9 +66,9 @@ function LiveFigures({ operationId }: { operationId: string }) {
     <div className="grid gap-3" data-testid="drill-live">
       <KeyFigureRow isCurrent={second - atUnixMs < CURRENT_MS} knownAtUnixMs={atUnixMs}>
         <KeyFigure term="Since the last write">{formatDuration(live.gapMs)}</KeyFigure>
-        <KeyFigure term="Longest write gap">{formatDuration(live.writeGapMs)}</KeyFigure>
+        <KeyFigure term="Longest write downtime">{formatDuration(live.writeGapMs)}</KeyFigure>
         <KeyFigure term="Writes">{formatCount(live.writes)}</KeyFigure>
-        <KeyFigure term="Failed calls">{formatCount(live.errors)}</KeyFigure>
+        <KeyFigure term="Failed requests">{formatCount(live.errors)}</KeyFigure>
         <KeyFigure term="Verdict so far" note={exceeded.join(', ') || 'data is checked at the end'}>
           {exceeded.length === 0 ? 'within limits' : <span className="text-bad">over the limit</span>}
         </KeyFigure>

@@ -32,6 +32,6 @@ export function trendsOf(all: readonly DrillRun[]): Trend[] {
     const probes = (runs.at(-1)?.probes ?? []).map(({ name }) =>
       trend(`probe ${name}, bad for`, (run) => run.probes?.find((one) => one.name === name)?.longestBadMs),
     );
-    return [trend('write gap', (run) => run.writeGapMs)].concat(probes);
+    return [trend('write downtime', (run) => run.writeGapMs)].concat(probes);
   });
 }

@@ -22,7 +22,7 @@ const durations = [
 
 export function NodeFaults({ cluster }: { cluster: ClusterView }) {
   const [choice, setChoice] = useState<FaultChoice>({ kind: 'pause', texts: {} });
-  return <FaultForm title="Disturb nodes" testId="node-faults" {...{ cluster, choice, setChoice }} />;
+  return <FaultForm title="Node faults" testId="node-faults" {...{ cluster, choice, setChoice }} />;
 }
 
 export function ClientFaults({ cluster }: { cluster: ClusterView }) {
@@ -33,7 +33,7 @@ export function ClientFaults({ cluster }: { cluster: ClusterView }) {
   const layers = cluster.place === 'system' ? layersOf(choice.kind) : [];
   const fields = { clients, actsIn: layers.find((one) => one === layer) };
   return (
-    <FaultForm title="Disturb clients" testId="client-faults" {...{ cluster, choice, setChoice, fields }}>
+    <FaultForm title="Client faults" testId="client-faults" {...{ cluster, choice, setChoice, fields }}>
       <TextField
         label="Only from addresses, networks or hosts"
         placeholder="all clients"

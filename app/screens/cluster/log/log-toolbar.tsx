@@ -1,6 +1,7 @@
 import { ArrowRightToLine } from 'lucide-react';
 import { type FormEvent, useState } from 'react';
 import { Button } from '../../../ui/button.tsx';
+import { etcdNames } from '../../../words/etcd-names.ts';
 import { formatCount } from '../../../words/format.ts';
 import type { LogPosition } from './positions.ts';
 
@@ -22,7 +23,7 @@ export function LogToolbar(props: {
           size="sm"
           disabled={slot === null}
           onClick={() => slot !== null && onGo(slot)}
-          title={of === null ? undefined : `on ${of}, the lowest`}
+          title={of === null ? (slot === null ? undefined : etcdNames.chosen) : `on ${of}, the lowest`}
         >
           {name} <span className="font-normal text-faint">{text}</span>
         </Button>
@@ -54,6 +55,7 @@ function GoToSlot({ newest, onGo }: { newest: number; onGo: (slot: number) => vo
       <input
         aria-label="Go to slot"
         placeholder="Go to slot…"
+        title={etcdNames.slot}
         inputMode="numeric"
         value={text}
         onChange={(event) => setText(event.target.value)}

@@ -25,12 +25,12 @@ export function markOf(cell: SlotCell, { frontiers }: AcceptorView): MarkKind {
 
 export const markWords: Record<MarkKind, string> = {
   applied: 'applied',
-  decided: 'decided, not applied yet',
+  decided: 'chosen, not applied yet',
   accepted: 'accepted',
   noOp: 'no-op',
   stopEntry: 'stop entry: new configuration',
   hole: 'hole',
-  unwritten: 'decided, not yet on disk',
+  unwritten: 'chosen, not yet on disk',
   faulty: 'faulty: lost or changed by the disk',
   trimmed: 'removed from the log, in a snapshot',
   unknown: 'unknown',

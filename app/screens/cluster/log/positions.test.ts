@@ -15,7 +15,7 @@ it('shows how far all nodes are', () => {
     'Log start': '1',
     'First hole': 'none',
     'Applied on all nodes': '6,749',
-    Decided: '6,981',
+    Chosen: '6,981',
   });
   expect(read(acceptor('a', 6981), acceptor('b', 0))['Applied on all nodes']).toBe('none');
 });
@@ -25,7 +25,7 @@ it('does not guess for a node that does not answer', () => {
     'Log start': '1',
     'First hole': 'unknown',
     'Applied on all nodes': 'at most 6,981',
-    Decided: '6,981',
+    Chosen: '6,981',
   });
   expect(new Set(Object.values(read(acceptor('a', null))))).toEqual(new Set(['unknown']));
 });

@@ -39,7 +39,7 @@ export function placesOf(acceptors: readonly AcceptorView[]): LogPosition[] {
     lowest('First hole', ({ firstHole }) => firstHole),
     lowest('Applied on all nodes', ({ appliedUpTo }) => appliedUpTo),
     {
-      name: 'Decided',
+      name: 'Chosen',
       slot: decided || null,
       of: null,
       text: decided === null ? 'unknown' : decided === 0 ? 'none' : formatCount(decided),

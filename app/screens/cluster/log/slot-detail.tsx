@@ -70,7 +70,7 @@ function When({ detail: { decidedBetween, row } }: { detail: SlotDetail }) {
   const { afterUnixMs, byUnixMs } = decidedBetween;
   return (
     <p className="text-dim">
-      Decided {afterUnixMs === null ? 'before' : `between ${formatClock(afterUnixMs)} and`} {formatClock(byUnixMs)} on{' '}
+      Chosen {afterUnixMs === null ? 'before' : `between ${formatClock(afterUnixMs)} and`} {formatClock(byUnixMs)} on{' '}
       {formatDateTime(byUnixMs).slice(0, 10)}, according to this console's samples.
     </p>
   );

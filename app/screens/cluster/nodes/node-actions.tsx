@@ -45,7 +45,7 @@ export function NodeActions({ node, clusterId }: { node: NodeView; clusterId: st
           onClick={() => goTo({ screen: 'cluster', clusterId, tab: 'journal', nodeId })}
           testId={`action-journal-${name}`}
         >
-          Open journal
+          Show logs
         </MenuItem>
         <MenuItem
           {...item('terminal', () =>

@@ -6,6 +6,7 @@ import { useNodeState, washOf } from '../../../live/node-state.ts';
 import { useSecond } from '../../../state/clock.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { Age, Figure } from '../../../ui/figures.tsx';
+import { Prose } from '../../../ui/prose.tsx';
 import { etcdNames } from '../../../words/etcd-names.ts';
 import { formatCount, plural } from '../../../words/format.ts';
 import { freshnessOf } from '../../../words/freshness.ts';
@@ -88,7 +89,7 @@ export function NodeRow({ node, cluster }: { node: NodeView; cluster: ClusterVie
       {toldHere.map(({ kind, cause, nextStep }) => (
         <tr key={`${kind} ${nextStep}`}>
           <td colSpan={columns.length + 1} className="name pr-3.5 pb-2 pl-8 [overflow-wrap:anywhere] whitespace-normal">
-            <span className="font-medium">{cause}</span> <span className="text-dim">{nextStep}</span>
+            <span className="font-medium">{cause}</span> <Prose className="text-dim" text={nextStep} />
           </td>
         </tr>
       ))}

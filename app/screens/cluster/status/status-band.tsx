@@ -15,6 +15,7 @@ import { useEngineReached } from '../../../state/connection.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { HealthIcon } from '../../../ui/condition.tsx';
 import { RunbookLink } from '../../../ui/runbook-link.tsx';
+import { Prose } from '../../../ui/prose.tsx';
 import { hasNoMargin } from '../../../words/margin.ts';
 import { ClusterMenu } from '../cluster-menu.tsx';
 import { FailoverMenu, PartitionMenu } from './action-menus.tsx';
@@ -82,7 +83,7 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
           title={cause ?? health.detail}
           className={cn('truncate', cause === null ? 'text-dim' : 'text-[15px] font-semibold')}
         >
-          {cause ?? health.detail}
+          <Prose text={cause ?? health.detail} />
         </p>
         {cause !== null && hasNoMargin(cluster.quorum) && (
           <p className="shrink-0 text-[15px] font-semibold text-warn">No further node may fail.</p>
@@ -96,7 +97,7 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
           (cluster.unfinished.length > 0 ? <Unfinished cluster={cluster} /> : <LastIncident cluster={cluster} />)
         ) : (
           <p className="mr-1 truncate text-base" title={nextStep}>
-            {nextStep}
+            <Prose text={nextStep} />
           </p>
         )}
         {isTrialDown(cluster) && <RestartTrial cluster={cluster} />}

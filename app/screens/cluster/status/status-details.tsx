@@ -7,6 +7,7 @@ import { waysOf } from '../../../actions/remedy-ways.ts';
 import { useHealth } from '../../../live/shown-health.ts';
 import { FindingIcon } from '../../../ui/condition.tsx';
 import { RunbookLinks } from '../../../ui/runbook-link.tsx';
+import { Prose } from '../../../ui/prose.tsx';
 
 export function StatusDetails({ cluster }: { cluster: ClusterView }) {
   const [open, setOpen] = useState(false);
@@ -27,7 +28,9 @@ export function StatusDetails({ cluster }: { cluster: ClusterView }) {
             <Popover.Title className="text-base font-semibold">{headline}</Popover.Title>
             <ul className="list-disc pl-4 text-dim">
               {[...new Set(points)].map((point) => (
-                <li key={point}>{point}</li>
+                <li key={point}>
+                  <Prose text={point} />
+                </li>
               ))}
             </ul>
             {diagnoses.map((one) => (
@@ -35,7 +38,7 @@ export function StatusDetails({ cluster }: { cluster: ClusterView }) {
                 <FindingIcon level={one.level} className="mt-0.5" />
                 <div className="grid gap-1.5">
                   <p className="font-medium">{one.cause}</p>
-                  <p className="text-dim">{one.nextStep}</p>
+                  <Prose className="text-dim" text={one.nextStep} />
                   <div className="flex flex-wrap gap-2 empty:hidden">
                     <WayButtons
                       ways={waysOf(one.remedies, cluster).map(({ label, run }) => ({ label, run: closing(run) }))}

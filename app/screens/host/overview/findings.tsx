@@ -3,6 +3,7 @@ import type { HostHealthSummary } from '../../../../electron/contract/host-healt
 import { Card } from '../../../ui/card.tsx';
 import { FindingIcon } from '../../../ui/condition.tsx';
 import { Age, Unknown } from '../../../ui/figures.tsx';
+import { Prose } from '../../../ui/prose.tsx';
 
 export function Findings({ health }: { health: HostHealthSummary | null }) {
   const heard = health !== null && health.level !== 'unknown';
@@ -21,7 +22,7 @@ export function Findings({ health }: { health: HostHealthSummary | null }) {
               <FindingIcon level={level} className="mt-0.5" />
               <span className="min-w-0 [overflow-wrap:anywhere]">
                 <b className="font-semibold">{subject}</b> {text}
-                <span className="block text-dim">{nextStep}</span>
+                <Prose className="block text-dim" text={nextStep} />
               </span>
             </li>
           ))}
@@ -34,7 +35,9 @@ export function Findings({ health }: { health: HostHealthSummary | null }) {
             {health.unknowns.map(({ subject, why }) => (
               <div key={subject} className="contents">
                 <dt className="text-dim">{subject}</dt>
-                <dd className="min-w-0 text-faint [overflow-wrap:anywhere]">{why}</dd>
+                <dd className="min-w-0 text-faint [overflow-wrap:anywhere]">
+                  <Prose text={why} />
+                </dd>
               </div>
             ))}
           </dl>

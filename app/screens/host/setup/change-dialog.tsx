@@ -11,7 +11,7 @@ import { calls } from '../../../state/calls.ts';
 import { TextField } from '../../../ui/field.tsx';
 import { Objections } from '../../../ui/objections.tsx';
 import { Sentences } from '../../../ui/sentences.tsx';
-import { hintsFor } from '../../../words/next-step.ts';
+import { hintsFor } from '../../../ui/hints.tsx';
 
 export function LoginDialog({ host, onClose }: { host: HostView; onClose: () => void }) {
   // The host from when the dialog was opened. `host` changes as soon as the change is done.

@@ -1,0 +1,99 @@
+/** The window's hints for the engine's remedies: a link to their page, or the command if the window has no form. */
+import type { ReactNode } from 'react';
+import type { Remedy } from '../../electron/contract/remedies.ts';
+import { type ClusterTab, formatRoute, parseRoute, type Route, tabNames } from '../route/route.ts';
+import { Prose } from './prose.tsx';
+
+type Place = ClusterTab | 'fleet' | 'host' | 'hostSetup';
+/** A whole sentence, or its beginning and the place with which it ends. */
+type Hint = readonly [text: string, place?: Place];
+
+const PLAN: Hint = ['The plan is under', 'settings'];
+const EXPORT: Hint = ['“Export the CA key” is under', 'access'];
+const CERTIFICATES: Hint = ['Certificates are replaced under', 'access'];
+const STORE: Hint = ['“Store and encryption” is under', 'backups'];
+const MEMBERS: Hint = ['Nodes are added, replaced, moved and removed under', 'nodes'];
+
+/** Remedies without an entry are easy to find from the engine's sentence. */
+const hints: Readonly<Partial<Record<Remedy['kind'], Hint>>> = {
+  showPlan: PLAN,
+  applyPlan: PLAN,
+  continueChange: ['To continue, start the same restore or recovery under', 'backups'],
+  showSetAside: ['“Data set aside” is under', 'backups'],
+  abandonChange: ['“Abandon” is under', 'settings'],
+  testAlerts: ['The receivers are under', 'alerts'],
+  raiseQuota: ['The quota is under', 'settings'],
+  destroyCluster: ['“Destroy” is under', 'settings'],
+  restoreInPlace: ['“Restore in place” is under', 'backups'],
+  undoRestore: ['To go back, see “Data set aside” under', 'backups'],
+  addNode: MEMBERS,
+  removeNode: MEMBERS,
+  replaceNode: MEMBERS,
+  replaceWithOtherPorts: MEMBERS,
+  moveNode: MEMBERS,
+  startNode: ['Nodes are started with “Actions” under', 'nodes'],
+  unwatchPorts: ['To stop watching paths that are closed on purpose, go to', 'nodes'],
+  endMaintenance: ['“End maintenance” is on', 'host'],
+  checkHosts: ['“Check hosts” is under', 'fleet'],
+  forgetHost: ['“Remove from the fleet” is on', 'hostSetup'],
+  recoverCluster: ["“Recover” is in the cluster's status, and under", 'backups'],
+  adoptCluster: ['“Take over a cluster from its hosts” is in the menu of', 'fleet'],
+  exportKeys: EXPORT,
+  saveKeys: EXPORT,
+  importKeys: ['“Import keys from another console” is in the menu of', 'fleet'],
+  rotateCertificates: CERTIFICATES,
+  replaceAuthority: CERTIFICATES,
+  replaceLostAuthority: CERTIFICATES,
+  continueAuthority: CERTIFICATES,
+  finishAuthority: CERTIFICATES,
+  importCa: ['“Company CAs” is in the menu of', 'fleet'],
+  useCa: CERTIFICATES,
+  useOwnCa: CERTIFICATES,
+  replaceRoot: CERTIFICATES,
+  removeLab: ['In this window, the lab is called the trial cluster.'],
+  backUpFromNode: ['To take what one node knows, choose it as the “Content” of a backup under', 'backups'],
+  scheduleBackups: ['“Turn on” is under', 'backups'],
+  giveS3Ca: STORE,
+  giveS3Login: STORE,
+  setProxy: ['The proxy is under', 'settings'],
+  setPrometheus: ['The address is set at a terminal: `synod history prometheus URL`'],
+};
+const withoutCluster: typeof hints = {
+  ...hints,
+  giveS3Ca: ['“Own CA” is below the login.'],
+  giveS3Login: ['“Temporary login” takes the session token.'],
+};
+
+/** One line for each hint. */
+export function hintsFor(remedies: readonly Remedy[] = []): ReactNode[] {
+  const found = new Map(remedies.map((remedy) => [(remedy.cluster ? hints : withoutCluster)[remedy.kind], remedy]));
+  return [...found].flatMap(([hint, remedy]) => {
+    if (hint === undefined) return [];
+    const [text, place] = hint;
+    const [name, route] = place === undefined ? [] : linkTo(place, remedy);
+    return (
+      <span key={text} className="mt-1 block [overflow-wrap:anywhere]">
+        <Prose text={text} />{' '}
+        {route ? (
+          <a className="relative z-10 text-accent underline" href={formatRoute(route)}>
+            {name}
+          </a>
+        ) : (
+          name
+        )}
+        {name && '.'}
+      </span>
+    );
+  });
+}
+
+/** A remedy that names no cluster is about the one on the screen. */
+function linkTo(place: Place, { cluster, host }: Remedy): [name: string, route: Route | null] {
+  if (place === 'fleet') return ['Fleet', { screen: 'fleet' }];
+  if (place === 'host') return ["the host's page", host ? { screen: 'host', hostId: host, tab: 'overview' } : null];
+  if (place === 'hostSetup')
+    return ["the host's tab Setup", host ? { screen: 'host', hostId: host, tab: 'setup' } : null];
+  const shown = parseRoute(globalThis.location?.hash ?? '');
+  const clusterId = cluster ?? ('clusterId' in shown ? shown.clusterId : undefined);
+  return [tabNames[place].join(' › '), clusterId ? { screen: 'cluster', clusterId, tab: place } : null];
+}
