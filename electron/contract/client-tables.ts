@@ -39,7 +39,7 @@ export function firstOf(report: TrafficReport, { by, count }: { readonly by: Ran
 }
 
 export function trafficTables(report: TrafficReport, timeOf: (unixMs: number) => string) {
-  const usage = ['calls', 'received', 'sent', 'errors'];
+  const usage = ['requests', 'received', 'sent', 'errors'];
   const requests = (title: string, list: readonly NotedRequest[]): ClientTable => ({
     title,
     headers: ['at', 'method', 'prefix', 'client', 'took', 'received', 'sent', 'outcome'],

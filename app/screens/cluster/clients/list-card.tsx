@@ -5,7 +5,7 @@ import { cn } from '../../../ui/class-names.ts';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { TableHead } from '../../../ui/table-head.tsx';
 
-const figures = new Set(['calls', 'received', 'sent', 'took', 'keys', 'size']);
+const figures = new Set(['requests', 'received', 'sent', 'took', 'keys', 'size']);
 /** Columns with texts that clients choose, which may be long. */
 const names = new Set(['prefix', 'client', 'certificate', 'user']);
 

@@ -37,7 +37,7 @@ function Tolerance({ cluster: { quorum }, href }: FigureProps) {
   const { tolerates, working, voters, size } = quorum;
   const isLost = (tolerates ?? 0) < 0;
   const tone = isLost ? 'bad' : hasNoMargin(quorum) ? 'warn' : undefined;
-  const note = isLost ? `needs ${size} of ${voters}` : `${working} of ${voters} working`;
+  const note = isLost ? `needs ${size} of ${voters}` : `· ${working} of ${voters} working`;
   return (
     <KeyFigure term="Fault tolerance" {...{ href, tone, note }}>
       {tolerates === null ? null : isLost ? 'no quorum' : plural(tolerates, 'node')}

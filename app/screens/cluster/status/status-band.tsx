@@ -59,7 +59,7 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
           role={outage === null ? undefined : 'alert'}
           className={cn(
             'truncate text-lg min-[1400px]:text-xl',
-            wash === 'bad' ? 'font-bold text-bad' : isImpaired ? 'font-bold text-warn' : 'font-medium',
+            wash === 'bad' ? 'font-bold text-bad' : isImpaired ? 'font-bold text-warn' : 'font-semibold',
           )}
           title={health.headline}
           data-testid="health-headline"
@@ -81,12 +81,12 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
         <p
           data-testid="status-cause"
           title={cause ?? health.detail}
-          className={cn('truncate', cause === null ? 'text-dim' : 'text-[15px] font-semibold')}
+          className={cn('truncate', cause === null ? 'text-dim' : 'text-base')}
         >
           <Prose text={cause ?? health.detail} />
         </p>
         {cause !== null && hasNoMargin(cluster.quorum) && (
-          <p className="shrink-0 text-[15px] font-semibold text-warn">No further node may fail.</p>
+          <p className="shrink-0 text-base font-semibold text-warn">No further node may fail.</p>
         )}
         {!cluster.wayOut?.isOfChange && <WayButtons ways={changeWays(cluster)} isPlain />}
         {(level !== 'ok' || (health.points?.length ?? 0) > 1) && <StatusDetails cluster={cluster} />}

@@ -21,7 +21,7 @@ export function LinkLegend(props: { links: readonly LinkView[]; cluster: Cluster
   const slots = cluster.nodes.filter((node) => !down.includes(node)).map((node) => node.memberSlot);
   return (
     <div className="mt-1 grid gap-1.5 text-center">
-      <p className="name text-dim">
+      <p className="name text-xs text-dim">
         {groupsInWords({ slots, others: down.length > 0, links, nameOf: (slot) => nodeNameOf(cluster, slot) })}
         {down.length > 0 && (
           <span className="block text-faint">Not running: {listed(down.map(({ name }) => name))}</span>
