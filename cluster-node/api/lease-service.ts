@@ -12,6 +12,7 @@ import { decodeRequest, explain, fail, Headers, unary } from './calls.ts';
 import { type Conversation, type ConversationMethod, noRoom, type Speaker } from './grpc-conversation.ts';
 import { tooManyRequests } from './grpc-frame.ts';
 import type { Call, UnaryMethod } from './grpc-server.ts';
+import { noteLeaseClient } from './lease-clients.ts';
 import { LeaseRenewals } from './lease-renewals.ts';
 import type { NodePort } from './port.ts';
 import { settled } from './settled.ts';
@@ -37,6 +38,7 @@ export function leaseMethods(port: NodePort): [string, UnaryMethod][] {
     const request = { ID: ID === 0n ? randomId() : ID, TTL: TTL < shortest ? shortest : TTL };
     const result = await change({ kind: 'leaseGrant', request }, call);
     if (result.kind !== 'leaseGrant') throw new Error(`a grant was answered with the result of a ${result.kind}`);
+    noteLeaseClient(port, request.ID, call.counted.who.client);
     return headers.complete(result.response);
   };
 
@@ -102,11 +104,12 @@ export function keepAliveMethods(port: NodePort): [string, ConversationMethod][]
   const patient = new LeaseRenewals(port);
   const impatient = new LeaseRenewals(port, { isPatient: false });
   const keepAlive: ConversationMethod = (speaker) =>
-    new KeepAliveStream({ speaker, headers, renewals: speaker.caller.isPatient ? patient : impatient });
+    new KeepAliveStream({ port, speaker, headers, renewals: speaker.caller.isPatient ? patient : impatient });
   return [['/etcdserverpb.Lease/LeaseKeepAlive', keepAlive]];
 }
 
 interface KeepAliveParts {
+  readonly port: NodePort;
   readonly speaker: Speaker;
   readonly headers: Headers;
   readonly renewals: LeaseRenewals;
@@ -125,10 +128,11 @@ class KeepAliveStream implements Conversation {
   }
 
   onMessage(bytes: Uint8Array): void {
-    const { speaker, renewals } = this.#parts;
+    const { port, speaker, renewals } = this.#parts;
     const { ID } = decodeRequest(pb.LeaseKeepAliveRequest, bytes);
     speaker.caller.require((rights) => rights.mayWriteLease(ID));
     if (!speaker.room.take(RENEWAL_BYTES)) throw noRoom();
+    noteLeaseClient(port, ID, speaker.counted.who.client);
     this.#underWay += 1;
     const askedAtMs = performance.now();
     void renewals

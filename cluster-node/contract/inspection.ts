@@ -4,6 +4,7 @@
  * are written as etcdctl writes them.
  */
 import * as z from 'zod';
+import { clientSchema } from './client-calls.ts';
 
 export const leaseIdSchema = z.string().regex(/^[0-9a-f]{16}$/, 'give the 16 hex digits of a lease');
 export const leaseText = (id: bigint): string => BigInt.asUintN(64, id).toString(16).padStart(16, '0');
@@ -51,6 +52,8 @@ const placeSchema = leaseSchema.pick({ lease: true, grantedSeconds: true, second
   /** Written like a key. */
   value: z.string(),
   createRevision: count,
+  /** Who uses the lease, where a node knows it. The engine adds it from `LeaseClients`. */
+  client: clientSchema.optional(),
 });
 export const lockSchema = z.object({
   name: z.string(),
@@ -114,6 +117,11 @@ export const inspections = {
       placesUpTo: count.max(SHOWN_PLACES),
     }),
     answer: z.object({ revision: count, total: count, locks: z.array(lockSchema) }),
+  },
+  /** A node knows a lease's client only if the lease was granted or renewed through it. */
+  LeaseClients: {
+    request: reading.extend({ leases: z.array(leaseIdSchema).max(200 * (1 + SHOWN_PLACES)) }),
+    answer: z.object({ known: z.array(z.object({ lease: leaseIdSchema, client: clientSchema })) }),
   },
   /** Users and roles, without the hashes of passwords. */
   Access: {

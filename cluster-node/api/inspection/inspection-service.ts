@@ -7,6 +7,7 @@ import type { Steps } from '../../machine/steps.ts';
 import { decodeRequest, explain, fail } from '../calls.ts';
 import { tooManyRequests } from '../grpc-frame.ts';
 import type { UnaryMethod } from '../grpc-server.ts';
+import { leaseClients } from '../lease-clients.ts';
 import type { NodePort } from '../port.ts';
 import { settled } from '../settled.ts';
 import { findKeys, sizesOf, versionsOf } from './keys.ts';
@@ -36,6 +37,7 @@ export function inspectionMethods(port: NodePort): [string, UnaryMethod][] {
     method('Versions', inspections.Versions.request, versionsOf),
     method('Leases', inspections.Leases.request, listLeases),
     method('Locks', inspections.Locks.request, listLocks),
+    method('LeaseClients', inspections.LeaseClients.request, leaseClients),
     method('Access', inspections.Access.request, accessOf),
   ];
 }

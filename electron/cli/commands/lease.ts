@@ -1,4 +1,5 @@
 /** Leases, and the locks and elections that rest on them. */
+import { clientName } from '../../../cluster-node/contract/client-calls.ts';
 import {
   type ListedLease,
   type ListedLock,
@@ -141,9 +142,10 @@ function lockTable(locks: readonly ListedLock[]): Lines {
         timesOf(place)[0],
         place.createRevision,
         place.value,
+        place.client ? clientName(place.client) : '',
       ];
     }),
-    ...(waiting > queue.length ? [['', '', `${waiting - queue.length} more waiting`, '', '', '', '']] : []),
+    ...(waiting > queue.length ? [['', '', `${waiting - queue.length} more waiting`, '', '', '', '', '']] : []),
   ]);
-  return grid(['name', 'kind', 'place', 'lease', 'time left', 'asked at revision', 'value'], rows);
+  return grid(['name', 'kind', 'place', 'lease', 'time left', 'asked at revision', 'value', 'client'], rows);
 }

@@ -10,6 +10,7 @@ import { entriesIn, exportParts, previewImport, runImport } from '../../contract
 import { MAX_STORED_BYTES } from '../../contract/kv.ts';
 import { EtcdCallError } from '../etcd/call-error.ts';
 import { EtcdClient } from '../etcd/client.ts';
+import { askNodes } from './ask-nodes.ts';
 import { kvHandlers, leaseHandlers } from './kv-calls.ts';
 
 const clusterId = 'c-aaaaaaaa';
@@ -23,6 +24,7 @@ async function start(maxRequestBytes?: number) {
   return {
     node,
     audit,
+    parts,
     close,
     kv: createRouterClient(kvHandlers(parts)),
     leases: createRouterClient(leaseHandlers(parts)),
@@ -363,6 +365,13 @@ describe('leases and locks', () => {
       ['ffff', 'f'.repeat(16)],
     ] as const)
       expect(await here.leases.list({ ...window, text })).toMatchObject({ total: 1, leases: [{ lease }] });
+  });
+
+  it("names a holder's client once the node has seen it use the lease", async () => {
+    await askNodes(await here.parts.nodesFor(now), (client) => client.renewLease(19n));
+    const holders = async () =>
+      (await here.leases.locks({ ...window, placesUpTo: 0 })).locks.map(({ holder }) => holder.client?.address);
+    await expect.poll(holders, { timeout: 20_000 }).toEqual(['127.0.0.1', undefined]);
   });
 
   it('orders a queue by when its keys were created, and tells elections from locks', async () => {

@@ -1,4 +1,6 @@
 /** Reads leases, locks and elections, and revokes a lease. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Client } from '../../../cluster-node/contract/client-calls.ts';
 import { type ListedLease, type ListedLock, leaseIdOf } from '../../../cluster-node/contract/inspection.ts';
 import { formatDuration, listed } from '../../../cluster-node/contract/wording.ts';
 import {
@@ -16,12 +18,14 @@ import type { EtcdClient } from '../etcd/client.ts';
 import { FailureError } from '../failures/failure.ts';
 import { counted } from '../status/wording.ts';
 import { newId } from '../store/ids.ts';
-import { askNodes } from './ask-nodes.ts';
+import { askNodes, type NodesToAsk } from './ask-nodes.ts';
 import { rawOf, textOfRaw } from './key-forms.ts';
 import { answeredBy, type DataParts } from './nodes-to-ask.ts';
 
 const MOST_KEYS = 200;
 const MOST_LOCKS = 10;
+/** A list of locks waits no longer for the names of their clients. */
+const CLIENTS_WITHIN_MS = 1000;
 /** Keys that the audit names. */
 const RECORDED_KEYS = 5;
 
@@ -33,10 +37,29 @@ export async function listLeases(parts: DataParts, asked: LeaseWindow): Promise<
 }
 
 export async function listLocks(parts: DataParts, asked: LockWindow): Promise<LockList> {
-  const { value, member } = await askNodes(await parts.nodesFor(asked), (client) =>
+  const nodes = await parts.nodesFor(asked);
+  const { value, member } = await askNodes(nodes, (client) =>
     client.inspect('Locks', { ...windowOf(asked), isWholeName: asked.isWholeName, placesUpTo: asked.placesUpTo }),
   );
-  return { ...answeredBy(member), ...value, locks: value.locks.map(shownLock) };
+  const locks = value.locks.map(shownLock);
+  const places = locks.flatMap(({ holder, queue }) => [holder, ...queue]);
+  const clients = await clientsOf(nodes, [...new Set(places.map(({ lease }) => lease))]);
+  for (const place of places) if (clients.has(place.lease)) place.client = clients.get(place.lease);
+  return { ...answeredBy(member), ...value, locks };
+}
+
+/** Asks all nodes, because each knows only its own clients. One that is down or too old adds nothing. */
+async function clientsOf(nodes: NodesToAsk, leases: string[]): Promise<ReadonlyMap<string, Client>> {
+  const clients = new Map<string, Client>();
+  if (leases.length === 0) return clients;
+  const answers = [...Map.groupBy(nodes.ways, ({ member }) => member.nodeId).values()].map(async (ways) => {
+    const { value } = await askNodes({ ...nodes, ways }, (node) =>
+      node.inspect('LeaseClients', { leases, serializable: true }),
+    );
+    for (const { lease, client } of value.known) clients.set(lease, client);
+  });
+  await Promise.race([Promise.allSettled(answers), delay(CLIENTS_WITHIN_MS, null, { ref: false })]);
+  return clients;
 }
 
 export async function getLease(parts: DataParts, asked: LeaseRequest): Promise<LeaseRead> {

@@ -2,6 +2,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { Crown, Lock } from 'lucide-react';
 import { useState } from 'react';
+import { clientName } from '../../../../../cluster-node/contract/client-calls.ts';
 import { type ListedLock, SHOWN_PLACES } from '../../../../../cluster-node/contract/inspection.ts';
 import { calls } from '../../../../state/calls.ts';
 import { Busy } from '../../../../ui/busy.tsx';
@@ -43,7 +44,7 @@ export function LocksView(source: Source) {
       head={
         <>
           <span className="flex-1">name</span>
-          <span className="w-36">holder</span>
+          <span className="w-52">holder</span>
           <span className="w-14 text-right">waiting</span>
         </>
       }
@@ -64,8 +65,8 @@ function LockRow({ lock: { name, kind, holder, waiting } }: { lock: ListedLock }
     <>
       <Icon aria-label={kind} className="size-3.5 shrink-0 text-faint" />
       <RowName text={name || '(no name)'} />
-      <span className="flex w-36 shrink-0">
-        <RowName text={holder.value || holder.lease} />
+      <span className="flex w-52 shrink-0">
+        <RowName text={holder.value || (holder.client ? clientName(holder.client) : holder.lease)} />
       </span>
       <span className={cn('w-14 shrink-0 text-right text-xs', waiting === 0 && 'text-faint')}>
         {formatCount(waiting)}
@@ -86,7 +87,8 @@ function LockDetail({ cluster, asKnownBy, name }: Source & { name: string }) {
       className="grid grid-cols-[auto_minmax(0,1fr)_auto] items-center gap-x-3 rounded-lg border border-line px-3 py-2 first:border-accent first:bg-accentwash"
     >
       <span className="row-span-2 w-14 font-medium">{standing}</span>
-      <span className="flex min-w-0 items-baseline gap-2">
+      <span className="flex min-w-0 flex-wrap items-baseline gap-x-2">
+        {one.client && <b className="truncate font-medium">{clientName(one.client)}</b>}
         {one.value !== '' && <b className="truncate font-mono text-xs">{one.value}</b>}
         <a className="shrink-0 font-mono text-xs text-accent underline" href={linkToLease(clusterId, one.lease)}>
           lease {one.lease}
