@@ -52,7 +52,7 @@ export function Share({ ratio, at, isHigh = false }: { ratio: number | null; at:
   const high = isFresh && isHigh;
   return (
     <span className={cn('inline-flex items-center gap-2 whitespace-nowrap', !isFresh && 'text-faint')}>
-      <span aria-hidden className="h-1.5 w-10 overflow-hidden rounded-full bg-raise">
+      <span aria-hidden className="h-1.5 w-10 overflow-hidden rounded-full bg-raise max-[1199px]:hidden">
         <span
           className={cn('block h-full rounded-full', high ? 'bg-warn' : 'bg-edge')}
           style={{ width: `${Math.round(Math.min(1, ratio) * 100)}%` }}

@@ -40,7 +40,7 @@ export function KeyFigure(props: {
   /** The figure shows trouble. */
   tone?: 'warn' | 'bad' | undefined;
   /** The page that says more. */
-  href?: string;
+  href?: string | undefined;
   children: ReactNode;
 }) {
   const { term, note = '', tone, href, children } = props;

@@ -57,7 +57,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
   }
   /** The lines of a chart. Their points do not depend on the size of the window. */
   async function linesOf(page: Page): Promise<string[]> {
-    const chart = page.getByRole('figure', { name: /^CPU/ });
+    const chart = page.getByRole('figure', { name: /^Host CPU/ });
     // The cause moves the charts when it arrives.
     await page.getByTestId('cause-sentence').waitFor(PATIENCE);
     const lines = chart.locator('path.recharts-curve');

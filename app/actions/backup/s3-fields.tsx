@@ -33,7 +33,7 @@ export function S3Fields(props: { typed: TypedLogin; onChange: (typed: TypedLogi
       <Fold title="Temporary login">
         <TextField label="Session token" type="password" hint="Synod does not renew it." {...field('sessionToken')} />
       </Fold>
-      <Fold title="Own certificate authority" startsOpen={typed.ca !== ''}>
+      <Fold title="Own CA" startsOpen={typed.ca !== ''}>
         <AreaField label="Certificates, as PEM" style={{ height: '6rem' }} {...field('ca')} />
       </Fold>
     </>

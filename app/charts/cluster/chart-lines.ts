@@ -1,13 +1,7 @@
 /** The lines of a cluster's charts. */
 import { splitSeriesKey } from '../../../electron/contract/metrics.ts';
-import {
-  type ClusterMetric,
-  clusterMetrics,
-  type HostMetric,
-  type NodeMetric,
-  seriesKey,
-} from '../../../electron/contract/series.ts';
-import { type ChartLine, seriesOf } from '../chart-line.ts';
+import { type ClusterMetric, type HostMetric, type NodeMetric, seriesKey } from '../../../electron/contract/series.ts';
+import type { ChartLine } from '../chart-line.ts';
 import { figureAt, type Row, rowsOf } from '../../live/rows.ts';
 import { nodeColour } from '../../ui/node-colour.ts';
 
@@ -74,18 +68,6 @@ export function linesOf(members: readonly ChartedMember[], clusterId: string) {
     cpu: ofHosts('cpuRatio'),
     memory: ofHosts('memoryUsedRatio'),
   };
-}
-
-/** All series that the charts and `LeaderLanes` need. */
-export function recordedSeries(members: readonly ChartedMember[], clusterId: string): readonly string[] {
-  const { latency, writes, commit, fsync, disk, cpu, memory } = linesOf(members, clusterId);
-  return [
-    ...new Set([
-      ...seriesOf([latency, writes, commit, fsync, disk, cpu, memory].flat()),
-      ...clusterMetrics.map((metric) => seriesKey(clusterId, metric)),
-      ...members.map(({ nodeId }) => seriesKey(nodeId, 'believedLeader')),
-    ]),
-  ];
 }
 
 const DECIDED = '/decidedUpTo';

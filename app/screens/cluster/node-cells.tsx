@@ -12,7 +12,7 @@ import { Swatch } from '../../ui/swatch.tsx';
 export function NodeName({ node: { memberSlot, name, hostId }, isOneLine }: { node: NodeView; isOneLine?: boolean }) {
   const host = useStore(fleet, (value) => value?.hosts.find((one) => one.hostId === hostId)?.name ?? hostId);
   return (
-    <th scope="row" className={cn('pr-3 pl-3.5 font-medium', !isOneLine && 'py-2')}>
+    <th scope="row" className={cn('pr-3 pl-3.5 font-medium', isOneLine ? 'max-w-52 truncate' : 'py-2')}>
       <Swatch memberSlot={memberSlot} className="mr-2" />
       {name}
       <span className={cn('text-xs font-normal text-dim', isOneLine ? 'pl-1.5' : 'block pl-[18px]')}>

@@ -21,14 +21,8 @@ async function start(maxRequestBytes?: number) {
   const node = new SingleMachinePort();
   const audit: Partial<AuditEntry>[] = [];
   const { parts, close } = await partsFor(node, (entry) => audit.push(entry), maxRequestBytes);
-  return {
-    node,
-    audit,
-    parts,
-    close,
-    kv: createRouterClient(kvHandlers(parts)),
-    leases: createRouterClient(leaseHandlers(parts)),
-  };
+  const [kv, leases] = [createRouterClient(kvHandlers(parts)), createRouterClient(leaseHandlers(parts))];
+  return { node, audit, parts, close, kv, leases };
 }
 
 let here: Awaited<ReturnType<typeof start>>;

@@ -40,7 +40,7 @@ function Connection({ access }: { access: Access }) {
     ...(tls === null
       ? []
       : [
-          ['authority', tls.ca],
+          ['CA', tls.ca],
           ['certificate', tls.cert],
           ['key', tls.key],
         ]),

@@ -17,6 +17,7 @@ import { calls, perOccasion } from '../../../state/calls.ts';
 import { Busy } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
+import { Prose } from '../../../ui/prose.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { Ago } from '../../../ui/figures.tsx';
 import { TableHead } from '../../../ui/table-head.tsx';
@@ -75,12 +76,12 @@ export function ScheduledCard({ cluster }: { cluster: ClusterView }) {
         ?.filter(({ kind }) => kind === 'backupFolder')
         .map(({ cause, nextStep }) => (
           <p key={cause} className="mt-2 [overflow-wrap:anywhere]">
-            <span className="font-medium text-warn">{cause}</span> {nextStep}
+            <span className="font-medium text-warn">{cause}</span> <Prose text={nextStep} />
           </p>
         ))}
       {trouble && (
         <p className="mt-2 [overflow-wrap:anywhere]">
-          <span className="font-medium text-warn">{trouble.text}</span> {trouble.nextStep}
+          <span className="font-medium text-warn">{trouble.text}</span> <Prose text={trouble.nextStep} />
         </p>
       )}
       {cluster.backups?.warning && <p className="mt-2 text-warn [overflow-wrap:anywhere]">{cluster.backups.warning}</p>}

@@ -1,6 +1,6 @@
 /** Who calls the cluster, and for which keys: in the last minute, or in the period that is selected in the charts. */
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
-import { lazy, type ReactNode, Suspense, useState } from 'react';
+import { type ReactNode, useState } from 'react';
 import {
   type ClientTable,
   firstOf,
@@ -21,10 +21,9 @@ import { Button } from '../../../ui/button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { Segmented } from '../../../ui/segmented.tsx';
 import { formatClock, formatDate } from '../../../words/format.ts';
+import { LazyCharts } from '../lazy-charts.tsx';
 import { ClientFigures } from './client-figures.tsx';
 import { ListCard } from './list-card.tsx';
-
-const ClientCharts = lazy(() => import('../../../charts/cluster/client-charts.tsx'));
 
 const ROWS = 10;
 const REQUEST_ROWS = 5;
@@ -41,7 +40,7 @@ export function ClientsTab({ cluster }: { cluster: ClusterView }) {
   const nodeOptions = cluster.nodes.map(({ nodeId, name }) => ({ value: nodeId, label: name }));
   return (
     <>
-      <ClientFigures nodes={node ? [node] : cluster.nodes} />
+      <ClientFigures cluster={node ? { ...cluster, nodes: [node] } : cluster} />
       <div className="flex flex-wrap items-center gap-x-3 gap-y-1.5 text-xs text-dim">
         <PeriodLine period={period} />
         <Segmented
@@ -66,9 +65,7 @@ export function ClientsTab({ cluster }: { cluster: ClusterView }) {
       <div className="grid gap-3.5 min-[1220px]:grid-cols-2">
         <Lists report={report && firstOf(report, { by, count: ROWS })} sizes={<Sizes clusterId={clusterId} />} />
       </div>
-      <Suspense>
-        <ClientCharts cluster={cluster} />
-      </Suspense>
+      <LazyCharts cluster={cluster} only="clients" />
     </>
   );
 }

@@ -28,9 +28,11 @@ export function NodesTab({ cluster }: { cluster: ClusterView }) {
         <TopologyCard cluster={cluster} className="w-72">
           <Placement cluster={cluster} />
         </TopologyCard>
+        <div className="grid w-md">
+          <MembersCard cluster={cluster} />
+        </div>
         <PeerMatrix cluster={cluster} />
         <ClientPorts cluster={cluster} />
-        <MembersCard cluster={cluster} />
       </div>
     </>
   );

@@ -1,10 +1,4 @@
 /** The five figures of a cluster. Each answers another question, so no two can contradict each other. */
-import {
-  type ClientsSample,
-  failuresIn,
-  RECENT_CALLS_MS,
-  totalOf,
-} from '../../../../cluster-node/contract/client-calls.ts';
 import { formatBytes, formatPercent } from '../../../../cluster-node/contract/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { takesBackups } from '../../../../electron/contract/scheduled-backups.ts';
@@ -12,9 +6,10 @@ import { type ClusterTab, formatRoute } from '../../../route/route.ts';
 import { useEngineReached } from '../../../state/connection.ts';
 import { Ago } from '../../../ui/figures.tsx';
 import { KeyFigure, KeyFigureRow } from '../../../ui/key-figure.tsx';
-import { formatCount, formatMs, plural } from '../../../words/format.ts';
+import { plural } from '../../../words/format.ts';
 import { hasNoMargin } from '../../../words/margin.ts';
 import { useBackups } from '../backups/use-backups.ts';
+import { RequestFigures } from '../clients/client-figures.tsx';
 
 interface FigureProps {
   readonly cluster: ClusterView;
@@ -26,7 +21,7 @@ export function KeyFigures({ cluster }: { cluster: ClusterView }) {
   return (
     <KeyFigureRow isCurrent={useEngineReached()}>
       <Tolerance cluster={cluster} href={linkTo('nodes')} />
-      <Requests cluster={cluster} href={linkTo('clients')} />
+      <RequestFigures cluster={cluster} href={linkTo('clients')} />
       <Quota cluster={cluster} href={linkTo('settings')} />
       <LastBackup cluster={cluster} href={linkTo('backups')} />
     </KeyFigureRow>
@@ -42,40 +37,6 @@ function Tolerance({ cluster: { quorum }, href }: FigureProps) {
     <KeyFigure term="Fault tolerance" {...{ href, tone, note }}>
       {tolerates === null ? null : isLost ? 'no quorum' : plural(tolerates, 'node')}
     </KeyFigure>
-  );
-}
-
-function Requests({ cluster: { nodes, health, clients }, href }: FigureProps) {
-  const counting = nodes.flatMap(({ sample }) => sample?.clients ?? []);
-  const recently = (count: (recent: ClientsSample['recent']) => number) =>
-    counting.reduce((sum, { recent }) => sum + count(recent), 0);
-  const perSecond = (count: number) => formatCount(Math.ceil((count * 1000) / RECENT_CALLS_MS));
-  const failed = recently(({ calls }) => failuresIn(calls));
-  // Nodes cannot count the clients that never reach them, but the probes fail as those do.
-  const isShutOut =
-    recently(({ refusedHandshakes }) => totalOf(refusedHandshakes)) > 0 ||
-    clients?.findings.some(({ seenBy }) => seenBy.length > 0);
-  const errors = failed > 0 ? `${perSecond(failed)} fail` : isShutOut ? 'connections fail' : null;
-  const p99s = nodes.flatMap(({ sample }) => sample?.callLatency?.p99Ms ?? []);
-  const isKnown = counting.length > 0;
-  return (
-    <>
-      <KeyFigure
-        term={
-          isKnown && counting.length < nodes.length
-            ? `Requests at ${counting.length} of ${nodes.length} nodes`
-            : 'Requests'
-        }
-        href={href}
-        note={`/s · ${errors ?? 'no errors'}`}
-        tone={errors !== null && (health.level === 'bad' || health.level === 'warn') ? health.level : undefined}
-      >
-        {isKnown ? perSecond(recently(({ calls }) => totalOf(calls))) : null}
-      </KeyFigure>
-      <KeyFigure term="Latency, p99" href={href} note={p99s.length === 0 ? '' : 'ms'}>
-        {p99s.length > 0 ? formatMs(Math.max(...p99s)) : isKnown ? '–' : null}
-      </KeyFigure>
-    </>
   );
 }
 

@@ -95,12 +95,7 @@ export function AddReceiverDialog(props: ClusterDialogProps) {
         />
       )}
       <TextField label="Name" placeholder={kind} {...field('name')} />
-      <AreaField
-        label="Own certificate authority"
-        hint="PEM. Empty: the public ones."
-        style={{ height: 56 }}
-        {...field('ca')}
-      />
+      <AreaField label="Own CA" hint="PEM. Empty: the public ones." style={{ height: 56 }} {...field('ca')} />
     </AlertChangeDialog>
   );
 }

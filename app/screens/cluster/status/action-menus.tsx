@@ -1,5 +1,5 @@
-/** The buttons for a failover and a network partition. Each choice opens a preview. */
-import { ChevronDown, Crown, Scissors } from 'lucide-react';
+/** The menus in the head of a cluster's screen. Each action opens a preview first. */
+import { ChevronDown, Crown, EllipsisVertical, Scissors } from 'lucide-react';
 import { faultTtl } from '../../../../cluster-node/contract/fault-kinds.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { isolate } from '../../../../electron/contract/partitions.ts';
@@ -8,6 +8,7 @@ import { goTo } from '../../../route/router.ts';
 import { Button } from '../../../ui/button.tsx';
 import { NodeCondition } from '../../../ui/condition.tsx';
 import { Menu, MenuItem } from '../../../ui/menu.tsx';
+import { openedRunbook } from '../../../ui/runbook-link.tsx';
 import { Swatch } from '../../../ui/swatch.tsx';
 
 export function FailoverMenu({ cluster }: { cluster: ClusterView }) {
@@ -60,6 +61,24 @@ export function PartitionMenu({ cluster: { clusterId, nodes } }: { cluster: Clus
         </MenuItem>
       ))}
       <MenuItem onClick={() => goTo({ screen: 'cluster', clusterId, tab: 'faults' })}>Choose links…</MenuItem>
+    </Menu>
+  );
+}
+
+/** Less frequent actions on a cluster. */
+export function ClusterMenu({ cluster: { clusterId, name } }: { cluster: ClusterView }) {
+  return (
+    <Menu
+      trigger={
+        <Button size="icon" className="size-8" aria-label={`More on ${name}`}>
+          <EllipsisVertical aria-hidden className="size-4" />
+        </Button>
+      }
+    >
+      <MenuItem onClick={() => openedRunbook.set('no-quorum')}>Runbooks…</MenuItem>
+      <MenuItem needsEngine danger onClick={() => ask({ kind: 'clusterDestroy', clusterId, confirmName: '' })}>
+        Destroy the cluster…
+      </MenuItem>
     </Menu>
   );
 }
