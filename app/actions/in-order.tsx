@@ -1,3 +1,4 @@
+import { Prose } from '../ui/prose.tsx';
 /** The steps of a change, in order. */
 export function InOrder({ runs }: { runs: readonly string[] }) {
   return (
@@ -6,7 +7,7 @@ export function InOrder({ runs }: { runs: readonly string[] }) {
       <ol className="list-decimal rounded-lg border border-line bg-bg py-1.5 pr-3 pl-8 marker:text-faint">
         {runs.map((run) => (
           <li key={run} className="py-0.5 [overflow-wrap:anywhere]">
-            {run}
+            <Prose text={run} />
           </li>
         ))}
       </ol>

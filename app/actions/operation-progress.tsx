@@ -11,6 +11,7 @@ import { Busy } from '../ui/busy.tsx';
 import { Button } from '../ui/button.tsx';
 import { cn } from '../ui/class-names.ts';
 import { FailureNote } from '../ui/failure-note.tsx';
+import { Prose } from '../ui/prose.tsx';
 import { plural } from '../words/format.ts';
 import { filledRatio } from './progress.ts';
 import { StepMark } from './step-mark.tsx';
@@ -41,7 +42,9 @@ export function OperationProgress({ operation }: { operation: Operation }) {
         {isRunning(operation) && <StopButton operationId={operation.operationId} />}
       </div>
       <ProgressBar operation={operation} />
-      {operation.outcome !== null && operation.outcome !== operation.failure?.message && <p>{operation.outcome}</p>}
+      {operation.outcome !== null && operation.outcome !== operation.failure?.message && (
+        <Prose text={operation.outcome} />
+      )}
       {shown.map((failure) => (
         <FailureNote key={`${failure.host} ${failure.step} ${failure.message}`} failure={failure} />
       ))}
@@ -101,15 +104,19 @@ export function ProgressBar({ operation }: { operation: Operation }) {
 }
 
 function StepLine({ step, now }: { step: OperationStep; now: number }) {
+  const detail = 'block break-words whitespace-pre-line text-faint';
   const took = step.startedAtUnixMs === null ? null : Math.max(0, (step.endedAtUnixMs ?? now) - step.startedAtUnixMs);
   return (
     <li className={cn('flex items-baseline gap-1.5 text-xs', step.state === 'pending' && 'text-faint')}>
       <StepMark state={step.state} className="size-3 self-center" />
       <span className="min-w-0 flex-1">
         {step.step}{' '}
-        {step.detail !== null && (
-          <span className="block break-words whitespace-pre-line text-faint">{breakable(step.detail)}</span>
-        )}
+        {step.detail !== null &&
+          (step.failure ? (
+            <Prose className={detail} text={step.detail} />
+          ) : (
+            <span className={detail}>{breakable(step.detail)}</span>
+          ))}
       </span>
       <span className="shrink-0 text-2xs whitespace-nowrap text-faint">
         {step.progressRatio !== null

@@ -121,7 +121,7 @@ function LateResult({ id, title, clusterName, error }: LateFailure) {
     <article className="grid grid-cols-[minmax(0,1fr)_auto] items-center gap-x-3 border-line bg-panel px-5 py-1.5 not-first:border-t">
       <p className="name line-clamp-2 [overflow-wrap:anywhere]">
         <b className="font-semibold">{title}</b>
-        <span className="text-dim"> on {clusterName}</span>
+        {clusterName && <span className="text-dim"> on {clusterName}</span>}
       </p>
       <Button look="ghost" size="icon" aria-label={`Dismiss ${title}`} onClick={() => dismissLateFailure(id)}>
         <X aria-hidden className="size-3.5" />
