@@ -38,20 +38,11 @@ function ActionDialogOf({ action }: { action: Action }) {
         ask: calls.actions.preview.call,
         follows: 'cluster',
         busy: 'Computing the consequences…',
-        show: (consequence) => <ConsequenceView consequence={consequence} cluster={cluster} />,
+        render: (consequence) => <ConsequenceView consequence={consequence} cluster={cluster} />,
         terms: (consequence) => {
           const { run: verb, look } = buttonOf(consequence, action.kind);
           const { title, targetId } = consequence.words;
-          return {
-            title,
-            verb,
-            look,
-            description: (
-              <>
-                {name} · <span className="font-mono text-xs">{targetId ?? action.clusterId}</span>
-              </>
-            ),
-          };
+          return { title, verb, look, description: `${name} · ${targetId}` };
         },
       }}
       run={async (order, { shown, why }) => {

@@ -9,7 +9,7 @@ import { isRunning, useOperation } from '../live/operations.ts';
 import { delayed } from '../state/calls.ts';
 import { failureOf } from '../state/failure.ts';
 import { Busy } from '../ui/busy.tsx';
-import { Button } from '../ui/button.tsx';
+import type { Button } from '../ui/button.tsx';
 import { CheckField } from '../ui/check-field.tsx';
 import { Dialog, type DialogButton } from '../ui/dialog.tsx';
 import { FailureNote } from '../ui/failure-note.tsx';
@@ -40,7 +40,7 @@ interface Terms {
 
 export interface Previewing<Order, Shown> {
   readonly ask: (order: Order, options: { signal: AbortSignal }) => Promise<Shown>;
-  readonly show: (shown: Shown) => ReactNode;
+  readonly render: (shown: Shown) => ReactNode;
   readonly terms?: (shown: Shown) => Partial<Terms>;
   readonly busy?: string;
   /** The button that leads from the form to the preview. Without it, the preview stands below the form. */
@@ -76,14 +76,14 @@ interface Props<Order, Shown, Result> extends Terms {
   readonly order: Order | null;
   readonly preview?: Previewing<NoInfer<Order>, Shown>;
 
-  /** A result with an `operationId` is followed to its end. Without that or `result`, the dialog closes. */
+  /** A result with an `operationId` is followed to its end. Without that or `renderResult`, the dialog closes. */
   readonly run: (order: Order, agreed: Agreed<Shown>) => Promise<Result>;
   /** Shown while `run` is under way. */
   readonly progress?: ReactNode;
   /** For a run that this window drives, so that it cannot go on without the dialog. */
   readonly onStop?: () => void;
   /** Shown below a failure of the preview or the run. */
-  readonly wayOut?: (failure: Failure, startOver: () => void) => ReactNode;
+  readonly renderWayOut?: (failure: Failure, startOver: () => void) => ReactNode;
   /** Text of the button that previews again after the operation has failed. */
   readonly retry?: string;
 
@@ -92,7 +92,7 @@ interface Props<Order, Shown, Result> extends Terms {
   /** Called in place of `onClose` after success. */
   readonly onDone?: (result: Result) => void;
   /** These two are shown after success. */
-  readonly result?: (result: Result, shown: Shown) => ReactNode;
+  readonly renderResult?: (result: Result, shown: Shown) => ReactNode;
   readonly resultButtons?: (result: Result, ways: { startOver: () => void; repeat: () => void }) => DialogButton[];
 }
 
@@ -112,7 +112,7 @@ export function ChangeDialog<Order, Result, Shown = undefined>(props: Props<Orde
     onSuccess: (result) => {
       if (!isDone(result)) previewAgain();
       else if (props.onDone) props.onDone(result);
-      else if (!props.result && operationIdOf(result) === null) onClose();
+      else if (!props.renderResult && operationIdOf(result) === null) onClose();
     },
     onError: () => preview && previewAgain(),
   });
@@ -155,16 +155,10 @@ export function ChangeDialog<Order, Result, Shown = undefined>(props: Props<Orde
   const frame = {
     open: true,
     title: terms.title,
-    description:
-      terms.description ??
-      (cluster && (
-        <>
-          {cluster.clusterName} · <span className="font-mono text-xs">{cluster.clusterId}</span>
-        </>
-      )),
+    description: terms.description ?? (cluster && `${cluster.clusterName} · ${cluster.clusterId}`),
   };
 
-  if (sent !== null && (operationId !== null || props.result)) {
+  if (sent !== null && (operationId !== null || props.renderResult)) {
     const hasSucceeded = operationId === null || operation?.state === 'succeeded';
     const hasFailed = operation !== null && !isRunning(operation) && !hasSucceeded;
     const repeat = () => sending.mutate(sent.variables);
@@ -183,7 +177,7 @@ export function ChangeDialog<Order, Result, Shown = undefined>(props: Props<Orde
       >
         <div className={column}>
           {operationId !== null && <StartedOperation operation={operation} />}
-          {hasSucceeded && props.result?.(sent.data, sent.variables.shown)}
+          {hasSucceeded && props.renderResult?.(sent.data, sent.variables.shown)}
         </div>
       </Dialog>
     );
@@ -245,8 +239,8 @@ export function ChangeDialog<Order, Result, Shown = undefined>(props: Props<Orde
           <Busy className="justify-center py-8">{preview?.busy ?? 'Checking. Nothing is changed…'}</Busy>
         )}
         <FailureNote failure={asked.error} />
-        {failure && props.wayOut?.(failureOf(failure), startOver)}
-        {shown !== undefined && preview?.show(shown)}
+        {failure && props.renderWayOut?.(failureOf(failure), startOver)}
+        {shown !== undefined && preview?.render(shown)}
         {isPending && props.progress}
         {terms.asksWhy && isPossible && <WhyField {...why} />}
       </div>

@@ -34,11 +34,11 @@ export function AdoptDialog(props: {
       preview={{
         button: { label: 'Search', testId: 'adopt-look' },
         ask: calls.clusters.lookToAdopt.call,
-        show: (found) => <AdoptionView found={found} />,
+        render: (found) => <AdoptionView found={found} />,
         terms: ({ standing }) => ({ mayRun: standing !== 'same' }),
       }}
       run={(order, { shown }) => calls.clusters.adopt.call({ ...order, digest: shown.digest })}
-      result={(adopted, { newHosts }) => <Adopted adopted={adopted} added={newHosts.map(({ name }) => name)} />}
+      renderResult={(adopted, { newHosts }) => <Adopted adopted={adopted} added={newHosts.map(({ name }) => name)} />}
       resultButtons={({ clusterId }) => [openClusterButton(clusterId, props.onClose)]}
     >
       <AdoptForm fields={fields} onChange={setFields} isFixed={props.about !== null} />

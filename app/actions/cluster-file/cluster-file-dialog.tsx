@@ -12,6 +12,7 @@ import { AreaField, TextField } from '../../ui/field.tsx';
 import { saveFile } from '../../ui/save-file.ts';
 import { plural } from '../../words/format.ts';
 import { ACCEPT_OUTAGE, ChangeDialog, type Previewing } from '../change-dialog.tsx';
+import { AddedHost } from '../hosts/host-answer.tsx';
 import { PLAN_THE_REST } from '../rollout/apply.tsx';
 import { FilePlanView } from './file-plan-view.tsx';
 
@@ -63,7 +64,7 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
             })
       }
       isDone={(done) => !('waiting' in done) || done.waiting.length > 0}
-      result={(done) => {
+      renderResult={(done) => {
         const host = 'waiting' in done && hosts.find(({ hostId }) => hostId === done.waiting[0]?.hostId);
         return host && <AddedHost host={host} />;
       }}
@@ -95,7 +96,7 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
 const filePreview: Previewing<GivenFile, FilePlan> = {
   button: { label: 'Show the plan' },
   ask: calls.clusterFiles.plan.call,
-  show: (plan) => <FilePlanView plan={plan} />,
+  render: (plan) => <FilePlanView plan={plan} />,
   terms: (plan) => {
     const { newHosts, deletes, stopsWrites } = plan;
     const frame = { title: `The plan of ${plan.name}`, size: 'xl' } as const;

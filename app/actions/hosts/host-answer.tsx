@@ -83,7 +83,7 @@ export function HostAnswer({ host }: { host: HostView }) {
 }
 
 /** A host that was just added, with what it still needs from the operator. */
-function AddedHost({ host }: { host: HostView }) {
+export function AddedHost({ host }: { host: HostView }) {
   const { state, failure } = host.reachability;
   return (
     <div className="grid gap-2" data-testid="new-host">

@@ -40,7 +40,7 @@ export function MembersDialog(props: {
       preview={{
         button: { label: 'Show the consequences', testId: 'members-show' },
         ask: calls.clusters.previewMembers.call,
-        show: (preview) => <MembersPreviewView preview={preview} />,
+        render: (preview) => <MembersPreviewView preview={preview} />,
         terms: ({ title, stopsWrites }) => ({
           title,
           accept: [

@@ -42,7 +42,7 @@ function RecoveryOf({ cluster: { clusterId, name, remedies } }: { cluster: Clust
           title,
           accept: losesAll ? [{ label: 'Accept the loss of the present data' }] : [],
         }),
-        show: (found) => (
+        render: (found) => (
           <div className="grid gap-3" data-testid="recovery-preview">
             <NodesLeft nodes={found.nodes} without={without} onWithout={setWithout} />
             {found.account !== null && <AccountView account={found.account} />}
@@ -60,7 +60,7 @@ function RecoveryOf({ cluster: { clusterId, name, remedies } }: { cluster: Clust
       }}
       run={(order, { shown: { nodes, consent, losesAll, savesMemory }, confirmName, why }) => {
         const survivors = nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId);
-        const acceptLoss = Boolean(losesAll || (savesMemory && disksSuffice));
+        const acceptLoss = losesAll || (savesMemory && disksSuffice);
         return calls.recoveries.run.call({ ...order, survivors, acceptLoss, consent, confirmName, why });
       }}
     />

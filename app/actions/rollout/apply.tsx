@@ -9,7 +9,7 @@ import { PlanView } from './plan-view.tsx';
 export const planPreview: Previewing<ClusterRequest | { clusterId: string }, ClusterPlan> = {
   ask: calls.clusters.plan.call,
   busy: 'Checking the hosts. Nothing is changed…',
-  show: (plan) => <PlanView plan={plan} />,
+  render: (plan) => <PlanView plan={plan} />,
   terms: ({ hash }) => ({ size: 'xl', mayRun: hash !== null }),
 };
 

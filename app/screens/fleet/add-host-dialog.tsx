@@ -4,6 +4,7 @@ import { useState } from 'react';
 import { changedLabels, readLabels } from '../../../electron/contract/labels.ts';
 import type { HostView, NewHost as Login } from '../../../electron/contract/model.ts';
 import { ChangeDialog } from '../../actions/change-dialog.tsx';
+import { AddedHost } from '../../actions/hosts/host-answer.tsx';
 import { LabelsField } from '../../actions/hosts/labels-field.tsx';
 import { LoginFields } from '../../actions/hosts/login-fields.tsx';
 import { blankLogin, loginOf } from '../../actions/hosts/login-form.ts';
@@ -72,7 +73,7 @@ export function AddHostDialog(props: {
       run={add}
       progress={<Busy>Connecting…</Busy>}
       isDone={(added) => !needsCorrection(added)}
-      result={(added) => <AddedHost host={host ?? added} />}
+      renderResult={(added) => <AddedHost host={host ?? added} />}
       resultButtons={(_, { startOver }) => {
         const edit = () => {
           if (isAdded) another();

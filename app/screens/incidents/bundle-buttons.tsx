@@ -57,7 +57,7 @@ export function ExportButton({ period, name }: { period: ClusterPeriod; name: st
             return missing;
           }}
           progress={<Busy>Collecting from the hosts…</Busy>}
-          result={(missing) => (
+          renderResult={(missing) => (
             <>
               <output>The bundle was created. It is missing{missing.length === 0 ? ' nothing.' : ':'}</output>
               <Missing texts={missing} />

@@ -98,7 +98,7 @@ export function UserCertificateDialog(props: {
       verb="Issue"
       order={user === '' ? null : { clusterId: cluster.clusterId, user }}
       run={(order) => calls.clusters.access.call(order).finally(() => refresh(calls.access.certificates))}
-      result={(access) => (
+      renderResult={(access) => (
         <div>
           <Connection access={access} />
         </div>

@@ -37,7 +37,7 @@ export function ExportKeysDialog({ cluster, onClose }: { cluster: ClusterView; o
         setAgain('');
         return calls.clusters.exportKeys.call(order);
       }}
-      result={(exported) => (
+      renderResult={(exported) => (
         <div className="grid gap-2" data-testid="exported">
           <p>
             Save the encrypted file and keep it away from this computer. Another console imports it with the passphrase.

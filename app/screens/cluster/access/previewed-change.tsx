@@ -50,7 +50,7 @@ export function PreviewedChange(
             ...(refused > 0 && { verb: `${props.verb}, refusing ${plural(refused, 'client')}`, look: 'dangerSolid' }),
           };
         },
-        show: ({ runs, callers, ...objections }) => (
+        render: ({ runs, callers, ...objections }) => (
           <div className="grid grid-cols-[minmax(0,1fr)] gap-3" data-testid="access-preview">
             {objections.refusals.length === 0 &&
               (runs.length > 0 ? <InOrder runs={runs} /> : <p className="text-dim">This changes nothing.</p>)}

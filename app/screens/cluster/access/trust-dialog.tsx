@@ -36,7 +36,7 @@ export function TrustDialog({ cluster, wish, onClose }: ClusterDialogProps & { w
       preview={{
         ask: calls.cas.preview.call,
         follows: 'typing',
-        show: (preview) => (
+        render: (preview) => (
           <div className="grid gap-2 [overflow-wrap:anywhere]" data-testid="trust-preview">
             <p className="font-medium">{preview.title}</p>
             <p>{preview.runs.join(' ')}</p>

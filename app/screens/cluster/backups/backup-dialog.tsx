@@ -38,7 +38,7 @@ export function BackupDialog(props: { cluster: ClusterView; generations?: number
       mayRun={!isThere || force}
       order={path === null || recipients === null ? null : { clusterId, path, force, recipients, ...content }}
       run={(order, { why }) => calls.backups.take.call({ ...order, why })}
-      result={() => path !== null && !isEncrypted && <Proof path={path} />}
+      renderResult={() => path !== null && !isEncrypted && <Proof path={path} />}
     >
       <FolderView folder={folder} />
       <TextField

@@ -20,7 +20,7 @@ export function RestoreFileDialog({ cluster, onClose, file }: ClusterDialogProps
       {...{ cluster, onClose, source }}
       title={`Restore a backup into ${cluster.name}`}
       verb="Restore"
-      wayOut={() => <OfferKey source={chosen} />}
+      renderWayOut={() => <OfferKey source={chosen} />}
     >
       {picked === null ? (
         <SourcePicker source={chosen} />
@@ -56,7 +56,7 @@ function RestoreDialog(
     source: RestoreSource | null;
     title: string;
     verb: string;
-    wayOut?: () => ReactNode;
+    renderWayOut?: () => ReactNode;
     children?: ReactNode;
   },
 ) {
@@ -70,7 +70,7 @@ function RestoreDialog(
       confirm={{ name: cluster.name, that: 'its data is replaced' }}
       asksWhy
       order={source && { clusterId: cluster.clusterId, source }}
-      preview={{ ask: calls.restores.preview.call, show: (preview) => <PreviewView preview={preview} /> }}
+      preview={{ ask: calls.restores.preview.call, render: (preview) => <PreviewView preview={preview} /> }}
       run={(order, { shown: { consent }, confirmName, why }) =>
         calls.restores.run.call({ ...order, consent, confirmName, why })
       }

@@ -14,7 +14,7 @@ export function SaveDialog({ name, onClose }: { name: string; onClose: () => voi
       verb="Save in this folder"
       order={folder.shown?.folder ?? null}
       run={(at) => calls.backups.save.call({ from: name, to: pathIn(at, name) })}
-      result={({ path }) => <p className="[overflow-wrap:anywhere]">Saved to {path}.</p>}
+      renderResult={({ path }) => <p className="[overflow-wrap:anywhere]">Saved to {path}.</p>}
     >
       <FolderView folder={folder} />
     </ChangeDialog>

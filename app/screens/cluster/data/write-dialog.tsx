@@ -53,7 +53,7 @@ export function WriteDialog(props: { target: WriteTarget; onClose: () => void; o
         return order.key;
       }}
       onDone={props.onWritten}
-      wayOut={({ kind }, onSuccess) =>
+      renderWayOut={({ kind }, onSuccess) =>
         (kind === 'changedSince' || kind === 'changeUnknown') && (
           <Button
             needsEngine

@@ -99,7 +99,7 @@ function DrillDialog({
       preview={{
         ask: calls.drills.check.call,
         follows: 'cluster',
-        show: (preview) => <Consequences preview={preview} />,
+        render: (preview) => <Consequences preview={preview} />,
         terms: (preview) => ({
           title: `Run ${preview.name} on ${name}`,
           accept: [

@@ -44,7 +44,7 @@ function SaveThenApply(
   return (
     <ChangeDialog
       {...dialog}
-      description="Save shows the plan that puts this into effect. No host is changed before you apply it."
+      description="Save leads to the plan. No host is changed before you apply it."
       verb="Save"
       runsOnEnter
       order={change && { clusterId, heartbeatMs, electionTimeoutMs, ...change }}

@@ -67,7 +67,7 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
       preview={{
         ...planPreview,
         button: { label: 'Show the plan', testId: 'restore-next' },
-        show: (plan) => (
+        render: (plan) => (
           <>
             <PlanView plan={plan} />
             <p className="text-dim">

@@ -6,6 +6,7 @@ import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { loginKey, loginOf, type OfferedHost } from '../../../../electron/contract/host-import.ts';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
+import { AddedHost } from '../../../actions/hosts/host-answer.tsx';
 import { useHosts } from '../../../live/fleet.ts';
 import { calls } from '../../../state/calls.ts';
 import { failureOf } from '../../../state/failure.ts';
@@ -53,7 +54,7 @@ export function ImportHostsDialog(props: {
       order={chosen.length === 0 ? null : chosen}
       // A host that does not answer must not keep the keys of the others from being confirmed.
       run={async (wanted) => adding.mutate(wanted)}
-      result={() => (
+      renderResult={() => (
         <>
           <Sentences tone="refusal" items={adding.data?.filter((reason) => reason !== null) ?? []} />
           {added.map((host) => (

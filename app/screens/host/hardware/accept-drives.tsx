@@ -26,7 +26,7 @@ export function AcceptDrives(props: { host: HostView; isOffered: boolean; onAcce
           order={{ hostId: host.hostId }}
           run={(order) => calls.health.acceptDrives.call(order).finally(onAccepted)}
           onDone={({ warnings = [] }) => setOpen(warnings.length > 0)}
-          result={({ warnings = [] }) => <Sentences tone="warning" items={warnings} />}
+          renderResult={({ warnings = [] }) => <Sentences tone="warning" items={warnings} />}
         >
           <p>
             From now on, changes are shown relative to today's values. The earlier baseline is deleted. Existing defects

@@ -9,9 +9,9 @@ import { StartedOperation } from '../../../actions/operation-progress.tsx';
 import { useOperation } from '../../../live/operations.ts';
 import { calls } from '../../../state/calls.ts';
 import { TextField } from '../../../ui/field.tsx';
+import { hintsFor } from '../../../ui/hints.tsx';
 import { Objections } from '../../../ui/objections.tsx';
 import { Sentences } from '../../../ui/sentences.tsx';
-import { hintsFor } from '../../../ui/hints.tsx';
 
 export function LoginDialog({ host, onClose }: { host: HostView; onClose: () => void }) {
   // The host from when the dialog was opened. `host` changes as soon as the change is done.
@@ -32,7 +32,7 @@ export function LoginDialog({ host, onClose }: { host: HostView; onClose: () => 
         button: { label: 'Show the consequences', testId: 'host-change-show' },
         ask: calls.hosts.previewChange.call,
         busy: 'Testing the login. Nothing is changed…',
-        show: (found) => (
+        render: (found) => (
           <>
             <Objections {...found} />
             {found.refusals.length === 0 && <InOrder runs={found.runs} />}
@@ -50,7 +50,7 @@ export function LoginDialog({ host, onClose }: { host: HostView; onClose: () => 
         }),
       }}
       run={(change, { shown }) => calls.hosts.change.call({ ...change, consents: shown.consents })}
-      result={(done) => <ChangedView name={form.name} done={done} />}
+      renderResult={(done) => <ChangedView name={form.name} done={done} />}
     >
       <LoginFields form={form} onChange={(part) => setForm({ ...form, ...part })} />
       <TextField

@@ -44,7 +44,7 @@ export function ExportDialog(
       progress={<Busy>{plural(readSoFar, 'key')} read…</Busy>}
       onStop={() => (isStopped.current = true)}
       isDone={(outcome) => outcome !== null}
-      result={(outcome) => <output className="[overflow-wrap:anywhere]">{outcome}</output>}
+      renderResult={(outcome) => <output className="[overflow-wrap:anywhere]">{outcome}</output>}
     >
       <TextField
         label="Keys that start with"

@@ -78,7 +78,7 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
           const writes = tallies.missing + (overwrite ? tallies.different : 0);
           return { verb: `Write ${plural(writes, 'key')}`, mayRun: writes > 0 };
         },
-        show: (plan) => (
+        render: (plan) => (
           <>
             <ImportPreview plan={plan} overwrite={overwrite} />
             {plan.tallies.different > 0 && (
@@ -103,7 +103,7 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
       run={(_, { shown, why }) => write(shown, why)}
       progress={progress(null)}
       onStop={() => (isStopped.current = true)}
-      result={progress}
+      renderResult={progress}
       resultButtons={(_, { startOver }) => [
         through !== standing?.total && { label: 'Show what is left', look: 'primary', onClick: startOver },
       ]}

@@ -27,7 +27,7 @@ export function RevokeDialog(props: ChangedCluster & { lease: string; onClose: (
         follows: 'cluster',
         terms: ({ found }) =>
           found ? { confirm: { name: end, called: `${end}, the end of its id,` }, asksWhy: true } : { mayRun: false },
-        show: ({ found, revocation }) =>
+        render: ({ found, revocation }) =>
           found === null ? (
             <p className="text-dim">This lease has ended already.</p>
           ) : (

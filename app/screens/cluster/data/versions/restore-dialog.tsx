@@ -42,7 +42,7 @@ export function RestoreDialog({
       order={{ clusterId, key, revision: version.readAt, seenRevision }}
       run={(order, { why }) => calls.kv.restore.call({ ...order, why }).finally(readAgain)}
       onDone={props.onRestored}
-      wayOut={({ kind }, startOver) =>
+      renderWayOut={({ kind }, startOver) =>
         (kind === 'changedSince' || kind === 'changeUnknown') && (
           <Button
             needsEngine
