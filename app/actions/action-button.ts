@@ -1,5 +1,5 @@
+import { formatDuration } from '../../cluster-node/contract/wording.ts';
 import type { Action, Consequence } from '../../electron/contract/actions.ts';
-import { writeLossOf } from './write-loss.ts';
 
 export interface ActionButton {
   /** Label: verb and object. */
@@ -18,4 +18,17 @@ export function buttonOf(consequence: Consequence, kind: Action['kind']): Action
   if (loss === null || tone === 'danger') return { run, look: looks[tone] };
   const verb = kind === 'nodeStop' ? '' : 'stop ';
   return { run: `${run} and ${loss.isCertain ? '' : 'perhaps '}${verb}${loss.what}`, look: 'dangerSolid' };
+}
+
+interface WriteLoss {
+  /** "all writes", or "writes for 1.8 s" if they resume by themselves. */
+  readonly what: string;
+  /** false: it depends on nodes that do not answer. */
+  readonly isCertain: boolean;
+}
+
+/** Which writes an action would stop. null: none, or they have stopped already. */
+export function writeLossOf({ before, after, expectedUnavailabilityMs: ms }: Consequence): WriteLoss | null {
+  if (before.writable === false || after.writable === true) return null;
+  return { what: ms === null ? 'all writes' : `writes for ${formatDuration(ms)}`, isCertain: after.writable === false };
 }

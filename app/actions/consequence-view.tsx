@@ -5,10 +5,10 @@ import { formatDuration } from '../../cluster-node/contract/wording.ts';
 import type { Consequence } from '../../electron/contract/actions.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import { cn } from '../ui/class-names.ts';
+import { hintsFor } from '../ui/hints.tsx';
 import { Sentences } from '../ui/sentences.tsx';
 import { Swatch } from '../ui/swatch.tsx';
-import { hintsFor } from '../ui/hints.tsx';
-import { writeLossOf } from './write-loss.ts';
+import { writeLossOf } from './action-button.ts';
 
 export function ConsequenceView(props: { consequence: Consequence; cluster: ClusterView | null; compact?: boolean }) {
   const { consequence } = props;

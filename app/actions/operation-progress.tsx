@@ -1,11 +1,14 @@
 /** The progress and result of an operation: one column per host, one line per step. */
 import { Progress } from '@base-ui/react/progress';
 import { useMutation } from '@tanstack/react-query';
+import { Check, CircleDashed, CircleHelp, Equal, Loader, Minus, X } from 'lucide-react';
+import { useEffect } from 'react';
 import { formatDuration } from '../../cluster-node/contract/wording.ts';
 import type { Operation, OperationStep } from '../../electron/contract/model.ts';
 import { isRunning } from '../live/operations.ts';
 import { calls } from '../state/calls.ts';
 import { useNow } from '../state/clock.ts';
+import { createStore } from '../state/store.ts';
 import { breakable } from '../ui/breakable.tsx';
 import { Busy } from '../ui/busy.tsx';
 import { Button } from '../ui/button.tsx';
@@ -14,8 +17,6 @@ import { FailureNote } from '../ui/failure-note.tsx';
 import { Prose } from '../ui/prose.tsx';
 import { plural } from '../words/format.ts';
 import { filledRatio } from './progress.ts';
-import { StepMark } from './step-mark.tsx';
-import { useWatching } from './watched.ts';
 
 export function OperationProgress({ operation }: { operation: Operation }) {
   const now = useNow();
@@ -140,4 +141,36 @@ export function StartedOperation({ operation }: { operation: Operation | null })
   ) : (
     <OperationProgress operation={operation} />
   );
+}
+
+const looks = {
+  pending: { icon: CircleDashed, tone: 'text-faint' },
+  running: { icon: Loader, tone: 'text-accent animate-spin' },
+  succeeded: { icon: Check, tone: 'text-ok' },
+  unchanged: { icon: Equal, tone: 'text-dim' },
+  failed: { icon: X, tone: 'text-bad' },
+  unknown: { icon: CircleHelp, tone: 'text-unknown' },
+  skipped: { icon: Minus, tone: 'text-faint' },
+} as const;
+
+/** An icon for the state of a step or an operation. Screen readers read the state. */
+export function StepMark({ state, className }: { state: OperationStep['state']; className?: string }) {
+  const { icon: Icon, tone } = looks[state];
+  return (
+    <>
+      <Icon aria-hidden className={cn('size-3.5 shrink-0', tone, className)} strokeWidth={2.4} />
+      <span className="sr-only">{state}: </span>
+    </>
+  );
+}
+
+/** Operations that a dialog shows. The tray does not show them a second time. */
+export const watchedOperations = createStore<ReadonlySet<string>>(new Set());
+
+/** Marks an operation as watched while the component is mounted. */
+function useWatching(operationId: string): void {
+  useEffect(() => {
+    watchedOperations.set(new Set([...watchedOperations.get(), operationId]));
+    return () => watchedOperations.set(new Set([...watchedOperations.get()].filter((id) => id !== operationId)));
+  }, [operationId]);
 }

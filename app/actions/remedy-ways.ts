@@ -3,7 +3,7 @@ import type { ClusterView } from '../../electron/contract/model.ts';
 import type { Remedy } from '../../electron/contract/remedies.ts';
 import { type ClusterTab, parseRoute } from '../route/route.ts';
 import { goTo } from '../route/router.ts';
-import type { MembersKind } from './members/use-members-form.ts';
+import type { MembersKind } from './members/members-form.tsx';
 import { askRecovery } from './recovery/recovery-dialog.tsx';
 import { ask, type ClusterDialog, openClusterDialog, requestedMembers } from './requests.ts';
 

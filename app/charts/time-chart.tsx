@@ -1,15 +1,15 @@
 /** One chart of a panel: title, values at the moment under the pointer, and plot. */
-import { memo, useContext, useEffect, useMemo, useRef } from 'react';
-import { figureAt, type Row } from '../live/rows.ts';
+import { memo, type ReactNode, useCallback, useContext, useEffect, useMemo, useRef, useState } from 'react';
+import { figureAt, heldValues, type Row } from '../live/rows.ts';
+import { createStore, useStore } from '../state/store.ts';
 import { cn } from '../ui/class-names.ts';
 import { topOf } from './axes.ts';
 import { EarlierContext, panelColumns, RecordingContext, useShownRecording } from './chart-context.ts';
 import { ChartFigures } from './chart-figures.tsx';
-import { type ChartLine, figureOf, lineName } from './chart-line.ts';
+import { type ChartLine, figureOf, isUnknown, lineName } from './chart-line.ts';
 import { ChartMenu } from './export/chart-menu.tsx';
-import { InSight } from './in-sight.tsx';
 import { Plot } from './plot.tsx';
-import { UnknownPeriods } from './unknown-periods.tsx';
+import { placeOf } from './time-axis.ts';
 
 export interface TimeChartProps {
   title: string;
@@ -83,4 +83,58 @@ export const TimeChart = memo(function TimeChart(props: TimeChartProps) {
 function summary({ title, unit, lines, format }: TimeChartProps, last: Row | undefined): string {
   const latest = lines.map((line) => `${lineName(line)} ${figureOf(line, last, format)}`);
   return `${title}, ${unit}. Latest: ${latest.join(', ')}.`;
+}
+
+/**
+ * Renders its children only while it is visible or about to be scrolled into view. A store per element spreads the
+ * work, so that no frame builds several charts.
+ */
+function InSight({ className, children }: { className: string; children: ReactNode }) {
+  const [inSight] = useState(() => createStore(false));
+  const watch = useCallback(
+    (element: Element | null) => {
+      if (element === null) return;
+      const observer = new IntersectionObserver((entries) => inSight.set(entries.at(-1)?.isIntersecting === true), {
+        scrollMargin: '200px',
+      });
+      observer.observe(element);
+      return () => observer.disconnect();
+    },
+    [inSight],
+  );
+  return (
+    <div ref={watch} aria-hidden className={className}>
+      {useStore(inSight) && children}
+    </div>
+  );
+}
+
+/**
+ * Marks the times for which no line has data, including the time before the first row and after the last, unless it is
+ * very short.
+ */
+function UnknownPeriods({ lines }: { lines: readonly ChartLine[] }) {
+  const recording = useShownRecording();
+  const { rows, fromUnixMs, toUnixMs } = recording;
+  const lengthMs = toUnixMs - fromUnixMs;
+  const ends = [
+    { fromUnixMs, toUnixMs: rows[0]?.t ?? toUnixMs },
+    { fromUnixMs: rows.at(-1)?.t ?? toUnixMs, toUnixMs },
+  ].filter((end) => end.toUnixMs - end.fromUnixMs > lengthMs / 50);
+  const within = heldValues(rows, (row) => isUnknown(lines, row)).filter(({ value }) => value);
+  return (
+    <div className="absolute inset-y-0 right-[58px] left-0">
+      {[...within, ...ends].map((period) => (
+        <span
+          key={period.fromUnixMs}
+          className="hatched absolute inset-y-0.5 flex items-center justify-center overflow-hidden text-2xs text-faint"
+          style={placeOf(period, recording)}
+        >
+          {period.toUnixMs - period.fromUnixMs > lengthMs / 8 && (
+            <span className="rounded-sm bg-panel px-1.5">unknown</span>
+          )}
+        </span>
+      ))}
+    </div>
+  );
 }

@@ -14,10 +14,9 @@ import { ChosenLine } from './chosen-line.tsx';
 import { type Journal, JournalFeed } from './feed.ts';
 import { filterLines, type LineFilter } from './filter.ts';
 import { JournalList } from './journal-list.tsx';
-import { journalText } from './journal-text.ts';
 import { JournalToolbar } from './journal-toolbar.tsx';
 import type { Lane } from './lane.ts';
-import { keyOf } from './lines.ts';
+import { type JournalLine, keyOf } from './lines.ts';
 import { SilentSources, SourceToggles } from './source-strip.tsx';
 
 export interface JournalViewProps {
@@ -149,4 +148,16 @@ function Extent({ journal, shown, feed }: { journal: Journal; shown: number; fee
       )}
     </header>
   );
+}
+
+/** Journal lines as text for the clipboard or a file: oldest first, times in UTC. */
+function journalText(lines: readonly JournalLine[], lanes: ReadonlyMap<string, Lane>): string {
+  return lines
+    .map((line) => {
+      const name = lanes.get(line.sourceId)?.name ?? line.sourceId;
+      const who = line.identifier === null ? name : `${name} ${line.identifier}`;
+      const said = line.leftOut > 0 ? `(${line.leftOut} lines left out)` : line.line;
+      return `${new Date(line.atUnixMs).toISOString()} ${who} ${said}\n`;
+    })
+    .join('');
 }

@@ -1,5 +1,5 @@
-import { Keyboard, Monitor, Moon, Search, Settings, Sun } from 'lucide-react';
-import type { ReactNode } from 'react';
+import { ArrowLeft, ArrowRight, Keyboard, Monitor, Moon, Search, Settings, Sun } from 'lucide-react';
+import { type ReactNode, useSyncExternalStore } from 'react';
 import { fleet } from '../live/fleet.ts';
 import { shownLevel } from '../live/shown-health.ts';
 import { formatRoute, type Route } from '../route/route.ts';
@@ -10,8 +10,9 @@ import { useStore } from '../state/store.ts';
 import { Button } from '../ui/button.tsx';
 import { cn } from '../ui/class-names.ts';
 import { HealthIcon } from '../ui/condition.tsx';
+import { IconAction } from '../ui/icon-action.tsx';
 import { plural } from '../words/format.ts';
-import { BackButtons } from './back-buttons.tsx';
+import { canGo, followHistory } from './back-forward.ts';
 import { IncidentBell } from './incident-bell.tsx';
 import { keyHelpOpen, openPalette } from './keys.ts';
 import { DrawerButton } from './operation-tray.tsx';
@@ -140,5 +141,21 @@ function ThemeSwitch() {
       <Icon aria-hidden className="size-4" />
       <span className="capitalize">{chosen}</span>
     </Button>
+  );
+}
+
+/** Back and forward. The desktop application's window has no browser buttons. */
+function BackButtons() {
+  const canGoBack = useSyncExternalStore(followHistory, () => canGo('back'));
+  const canGoForward = useSyncExternalStore(followHistory, () => canGo('forward'));
+  return (
+    <span className="flex">
+      <IconAction label="Back (Alt ←)" disabled={!canGoBack} onClick={() => history.back()}>
+        <ArrowLeft aria-hidden className="size-4" />
+      </IconAction>
+      <IconAction label="Forward (Alt →)" disabled={!canGoForward} onClick={() => history.forward()}>
+        <ArrowRight aria-hidden className="size-4" />
+      </IconAction>
+    </span>
   );
 }

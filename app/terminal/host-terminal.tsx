@@ -1,7 +1,6 @@
 /** A terminal with a shell on a host. A default export, because it is loaded lazily. */
 import { FitAddon } from '@xterm/addon-fit';
-import { Terminal } from '@xterm/xterm';
-import '@xterm/xterm/css/xterm.css';
+import { type ITheme, Terminal } from '@xterm/xterm';
 import { RotateCw } from 'lucide-react';
 import { useEffect, useRef, useState } from 'react';
 import { theme } from '../state/preferences.ts';
@@ -9,7 +8,7 @@ import { Button } from '../ui/button.tsx';
 import { FailureNote } from '../ui/failure-note.tsx';
 import { allowStylesOfSpans, withStyleSheets } from './allowed-styles.ts';
 import { runShell, type ShellState } from './shell-session.ts';
-import { terminalTheme } from './terminal-theme.ts';
+import '@xterm/xterm/css/xterm.css';
 
 const FONT = '"JetBrains Mono Variable", monospace';
 const FONT_SIZE_PX = 13;
@@ -118,4 +117,44 @@ function isOurs(event: KeyboardEvent, terminal: Terminal): boolean {
   event.preventDefault();
   document.querySelector<HTMLElement>('[data-terminal-tabs] [aria-pressed=true]')?.focus();
   return true;
+}
+
+const tokens = {
+  background: 'bg',
+  foreground: 'text',
+  cursor: 'accent',
+  cursorAccent: 'bg',
+  selectionBackground: 'edge',
+  scrollbarSliderBackground: 'edge',
+  black: 'edge',
+  red: 'bad',
+  green: 'ok',
+  yellow: 'warn',
+  blue: 'n1',
+  magenta: 'n4',
+  cyan: 'n6',
+  white: 'dim',
+  brightBlack: 'faint',
+  brightRed: 'n5',
+  brightGreen: 'n3',
+  brightYellow: 'n2',
+  brightBlue: 'accent',
+  brightMagenta: 'n8',
+  brightCyan: 'n6',
+  brightWhite: 'text',
+} as const satisfies Partial<Record<keyof ITheme, string>>;
+
+/**
+ * The console's colours for xterm.js, which does not accept CSS custom properties. The colours in the element's current
+ * theme, dark or light.
+ */
+function terminalTheme(element: HTMLElement): ITheme {
+  const probe = document.createElement('span');
+  element.append(probe);
+  const theme = Object.entries(tokens).map(([name, token]) => {
+    probe.style.color = `var(--color-${token})`;
+    return [name, getComputedStyle(probe).color];
+  });
+  probe.remove();
+  return Object.fromEntries(theme) as ITheme;
 }

@@ -2,13 +2,18 @@
  * Takes over a cluster from the signed record on its hosts. The first step only reads the record; the second adopts
  * exactly that record.
  */
-import { useState } from 'react';
+import { CircleCheck, CircleHelp, CircleX } from 'lucide-react';
+import { type ReactNode, useState } from 'react';
 import type { Adoption } from '../../../electron/contract/adoption.ts';
+import { useHosts } from '../../live/fleet.ts';
 import { calls } from '../../state/calls.ts';
+import { HostReachability } from '../../ui/condition.tsx';
+import { TextField } from '../../ui/field.tsx';
+import { Sentences } from '../../ui/sentences.tsx';
+import { TableHead } from '../../ui/table-head.tsx';
+import { formatDateTime } from '../../words/format.ts';
 import { ChangeDialog } from '../change-dialog.tsx';
 import { openClusterButton } from '../requests.ts';
-import { type AdoptFields, AdoptForm } from './adopt-form.tsx';
-import { AdoptionView } from './adoption-view.tsx';
 
 /** `about`: the cluster to take over. null: the operator selects the hosts to ask. */
 export function AdoptDialog(props: {
@@ -65,5 +70,158 @@ function Adopted({ adopted, added }: { adopted: Adoption; added: readonly string
         </p>
       )}
     </div>
+  );
+}
+
+interface AdoptFields {
+  readonly hostIds: readonly string[];
+  /** Name or id. Empty: the hosts have only one cluster. */
+  readonly cluster: string;
+  /** The expected fingerprint. Empty: trust the one that the hosts show. */
+  readonly authority: string;
+}
+
+/**
+ * Selects the hosts to ask. One host with a node is enough, because the record names the others. `isFixed`: the cluster
+ * and its hosts are already known.
+ */
+function AdoptForm(props: { fields: AdoptFields; onChange: (fields: AdoptFields) => void; isFixed: boolean }) {
+  const { fields, onChange } = props;
+  const hosts = useHosts().filter((host) => !props.isFixed || fields.hostIds.includes(host.hostId));
+  const toggle = (hostId: string, chosen: boolean) =>
+    onChange({
+      ...fields,
+      hostIds: chosen ? [...fields.hostIds, hostId] : fields.hostIds.filter((each) => each !== hostId),
+    });
+  return (
+    <div className="grid gap-3">
+      <fieldset disabled={props.isFixed}>
+        <legend className="mb-1 text-xs font-medium text-dim">
+          Hosts to ask. One host with a node is enough; its record names the others.
+        </legend>
+        <div className="max-h-56 overflow-y-auto rounded-lg border border-line">
+          {hosts.map((host) => (
+            <label
+              key={host.hostId}
+              className="grid grid-cols-[20px_140px_1fr_auto] items-center gap-2 border-line px-3 py-1.5 not-first:border-t hover:bg-raise"
+            >
+              <input
+                type="checkbox"
+                className="size-4 accent-accent"
+                checked={fields.hostIds.includes(host.hostId)}
+                onChange={(event) => toggle(host.hostId, event.target.checked)}
+              />
+              <span className="truncate font-medium">{host.name}</span>
+              <span className="truncate font-mono text-xs text-dim">{host.address}</span>
+              <HostReachability state={host.reachability.state} className="text-xs" />
+            </label>
+          ))}
+        </div>
+      </fieldset>
+      <div className="grid grid-cols-[1fr_2fr] gap-3">
+        {!props.isFixed && (
+          <TextField
+            label="Cluster"
+            placeholder="the only one"
+            hint="name or id, if the hosts have several clusters"
+            value={fields.cluster}
+            onChange={(event) => onChange({ ...fields, cluster: event.target.value })}
+          />
+        )}
+        <TextField
+          label="Fingerprint of its CA"
+          placeholder="SHA256:…"
+          hint="The other console shows it when it exports keys. If you leave this empty, Synod trusts the fingerprint that the hosts report."
+          value={fields.authority}
+          onChange={(event) => onChange({ ...fields, authority: event.target.value })}
+        />
+      </div>
+    </div>
+  );
+}
+
+const standings: Record<Adoption['standing'], string> = {
+  new: 'new to this console',
+  behind: 'changed by another console since this one last read it',
+  same: 'already known to this console; nothing to take over',
+};
+const results = { inProgress: 'not finished', succeeded: 'succeeded', failed: 'failed' };
+const states = {
+  seen: { icon: CircleCheck, word: 'found', tone: 'text-ok' },
+  absent: { icon: CircleX, word: 'missing', tone: 'text-bad' },
+  unknown: { icon: CircleHelp, word: 'unknown: host not reached', tone: 'text-unknown' },
+};
+
+/** The record that would be taken over, and who wrote it. */
+function AdoptionView({ found }: { found: Adoption }) {
+  const { lastOperation: last } = found;
+  return (
+    <section aria-label="Cluster to take over" className="grid gap-3" data-testid="adoption">
+      {!found.isAuthorityKnown && found.standing !== 'same' && (
+        <Sentences
+          tone="warning"
+          items={[
+            'This console does not know the CA yet. Compare the fingerprint with the other console before you take over.',
+          ]}
+        />
+      )}
+      <Sentences tone="warning" items={found.differences} />
+      <dl className="grid grid-cols-[110px_1fr] gap-y-1 rounded-lg border border-line bg-bg px-3 py-2.5">
+        <Fact term="cluster">
+          <b className="font-semibold">{found.name}</b>{' '}
+          <span className="font-mono text-xs text-dim">{found.clusterId}</span>, {found.place} place
+        </Fact>
+        <Fact term="standing">{standings[found.standing]}</Fact>
+        <Fact term="last">
+          "{last.title}" by {last.who}, {formatDateTime(last.startedAtUnixMs)}: {results[last.result]}
+        </Fact>
+        <Fact term="CA">
+          <span className="font-mono text-xs break-all">{found.authority}</span>{' '}
+          <span className="text-dim">{found.isAuthorityKnown ? 'known here' : 'first seen here'}</span>
+        </Fact>
+        <Fact term="its key">
+          {found.hasKey
+            ? 'on this console: all actions are possible'
+            : 'not on this console: until you import it, you can only watch, restart, fail over and destroy'}
+        </Fact>
+        <Fact term="record">
+          {found.sequence}, digest <span className="font-mono text-xs break-all">{found.digest}</span>
+        </Fact>
+      </dl>
+      <table className="w-full border-collapse text-left">
+        <TableHead columns={['node', 'address', 'host', 'state']} />
+        <tbody>
+          {found.members.map((member) => {
+            const { icon: Icon, word, tone } = states[member.state];
+            return (
+              <tr key={member.nodeId} className="border-t border-line">
+                <th scope="row" className="py-1.5 pr-3 font-medium">
+                  {member.name}
+                </th>
+                <td className="pr-3 font-mono text-xs text-dim">{member.address}</td>
+                <td className="pr-3">
+                  {member.host}
+                  {member.hostId === null && <span className="text-warn"> will be added to the fleet</span>}
+                </td>
+                <td>
+                  <span className="inline-flex items-center gap-1.5">
+                    <Icon aria-hidden className={`size-4 ${tone}`} /> {word}
+                  </span>
+                </td>
+              </tr>
+            );
+          })}
+        </tbody>
+      </table>
+    </section>
+  );
+}
+
+function Fact({ term, children }: { term: string; children: ReactNode }) {
+  return (
+    <>
+      <dt className="text-faint">{term}</dt>
+      <dd className="min-w-0">{children}</dd>
+    </>
   );
 }

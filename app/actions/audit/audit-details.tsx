@@ -2,11 +2,11 @@ import type { ReactNode } from 'react';
 import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { AuditEntry } from '../../../electron/contract/audit.ts';
 import { breakable } from '../../ui/breakable.tsx';
-import { ScrollRegion } from '../../ui/scroll-region.tsx';
-import { formatDateTime } from '../../words/format.ts';
 import { hintsFor } from '../../ui/hints.tsx';
 import { Prose } from '../../ui/prose.tsx';
-import { StepMark } from '../step-mark.tsx';
+import { ScrollRegion } from '../../ui/scroll-region.tsx';
+import { formatDateTime } from '../../words/format.ts';
+import { StepMark } from '../operation-progress.tsx';
 
 /** One audit entry in full: its steps, and each command with host and exit code. */
 export function AuditDetails({ entry }: { entry: AuditEntry }) {

@@ -7,7 +7,7 @@ import { isRunning, useOperations } from '../../live/operations.ts';
 import { cn } from '../../ui/class-names.ts';
 import { TableHead } from '../../ui/table-head.tsx';
 import { formatDateTime } from '../../words/format.ts';
-import { StepMark } from '../step-mark.tsx';
+import { StepMark } from '../operation-progress.tsx';
 import { AuditDetails } from './audit-details.tsx';
 
 const titles = ['when', 'what', 'result', 'took', 'who', 'why'] as const;

@@ -2,19 +2,29 @@
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { MAX_CLUSTER_FILE_CHARACTERS } from '../../../electron/contract/cluster-file-format.ts';
-import { type FilePlan, type GivenFile, hasNothingToDo } from '../../../electron/contract/cluster-files.ts';
+import {
+  describeSecretFiles,
+  type FilePlan,
+  type GivenFile,
+  hasNothingToDo,
+} from '../../../electron/contract/cluster-files.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
+import { survived } from '../../../electron/contract/survival.ts';
 import { decodeText } from '../../../electron/contract/text-file.ts';
 import { useHosts } from '../../live/fleet.ts';
 import { calls } from '../../state/calls.ts';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { AreaField, TextField } from '../../ui/field.tsx';
+import { Fold } from '../../ui/fold.tsx';
+import { Objections } from '../../ui/objections.tsx';
 import { saveFile } from '../../ui/save-file.ts';
 import { plural } from '../../words/format.ts';
 import { ACCEPT_OUTAGE, ChangeDialog, type Previewing } from '../change-dialog.tsx';
 import { AddedHost } from '../hosts/host-answer.tsx';
+import { InOrder } from '../in-order.tsx';
+import { QuorumTable } from '../members/members-preview.tsx';
 import { PLAN_THE_REST } from '../rollout/apply.tsx';
-import { FilePlanView } from './file-plan-view.tsx';
+import { PlanView } from '../rollout/plan-view.tsx';
 
 const EXAMPLE = 'name: orders\nhosts: [db1, db2, db3]\nsettings:\n  quota: 2GiB';
 
@@ -112,3 +122,63 @@ const filePreview: Previewing<GivenFile, FilePlan> = {
     };
   },
 };
+
+/** What applying a cluster file does: objections, new hosts, and the steps with their usual previews. */
+function FilePlanView({ plan }: { plan: FilePlan }) {
+  const { name, newHosts, steps, onHosts, refusals } = plan;
+  return (
+    <div className="grid gap-3" data-testid="file-plan">
+      <Objections refusals={refusals} warnings={plan.warnings} remedies={plan.remedies} />
+      {refusals.length === 0 && hasNothingToDo(plan) && (
+        <p className="font-semibold">Nothing to do: {name} is as the file describes it.</p>
+      )}
+      {survived(plan).map((text) => (
+        <p key={text} className="text-dim">
+          {text}
+        </p>
+      ))}
+      {newHosts.length > 0 && (
+        <section aria-label="New hosts">
+          <h3 className="mb-1 text-xs font-semibold text-dim">
+            New hosts, which are checked once they are in the fleet
+          </h3>
+          <ul className="rounded-lg border border-line bg-bg">
+            {newHosts.map(({ name: host, login, fingerprint }) => (
+              <li key={host} className="border-line px-3 py-1.5 [overflow-wrap:anywhere] not-first:border-t">
+                <b className="font-medium">{host}</b> <span className="text-dim">{login}</span>{' '}
+                <span className="font-mono text-xs text-faint">{fingerprint}</span>
+              </li>
+            ))}
+          </ul>
+        </section>
+      )}
+      {steps.length > 0 && (
+        <ol aria-label="Changes" className="rounded-lg border border-line">
+          {steps.map(({ title, runs, quorums }, at) => (
+            <li key={title} className="border-line px-3 py-2 not-first:border-t">
+              <h3 className="font-medium [overflow-wrap:anywhere]">
+                {at + 1}. {title}
+              </h3>
+              {runs.length > 0 && (
+                <Fold title="Details">
+                  <div className="grid gap-3">
+                    {quorums.length > 0 && <QuorumTable quorums={quorums} />}
+                    <InOrder runs={runs} />
+                  </div>
+                </Fold>
+              )}
+            </li>
+          ))}
+        </ol>
+      )}
+      {[...new Set(describeSecretFiles(plan))].map((text) => (
+        <p key={text} className="[overflow-wrap:anywhere]">
+          {text}
+        </p>
+      ))}
+      {onHosts !== null && refusals.length === 0 && (
+        <PlanView plan={{ ...onHosts, warnings: [], remedies: [], survival: [] }} />
+      )}
+    </div>
+  );
+}

@@ -8,7 +8,9 @@ import {
   answerRow,
   doubtsOf,
   MAX_VARIANTS,
+  readChange,
   type Variant,
+  variantTimes,
   variantTitle,
   type WhatIfQuestion,
 } from '../../../electron/contract/what-if.ts';
@@ -17,9 +19,9 @@ import { Busy } from '../../ui/busy.tsx';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { FailureNote } from '../../ui/failure-note.tsx';
+import { TextField } from '../../ui/field.tsx';
 import { Fold } from '../../ui/fold.tsx';
 import { TableHead } from '../../ui/table-head.tsx';
-import { VariantForm } from './variant-form.tsx';
 
 const tones = { yes: 'text-bad', sometimes: 'text-warn', no: 'text-ok', unknown: 'text-unknown' };
 
@@ -102,5 +104,49 @@ function Row({ answer, longestMs, onRemove }: { answer: Answer; longestMs: numbe
         )}
       </td>
     </tr>
+  );
+}
+
+const fields = Object.entries({ nodes: { label: 'Nodes' }, leader: { label: 'Leader' }, ...variantTimes });
+
+/** The fields for one more variant of a cluster. An empty field changes nothing. */
+function VariantForm({ isFull, onAdd }: { isFull: boolean; onAdd: (variant: Variant) => void }) {
+  const [typed, setTyped] = useState<Record<string, string>>({});
+  const [isTried, setIsTried] = useState(false);
+  const variant: Variant = {};
+  const problems = new Map<string, string>();
+  const filled = Object.entries(typed).filter(([, text]) => text.trim() !== '');
+  for (const [key, text] of filled) {
+    const change = readChange(key, text);
+    if (typeof change === 'string') problems.set(key, change);
+    else Object.assign(variant, change);
+  }
+  if (isFull)
+    return <p className="text-xs text-faint">{MAX_VARIANTS} variants are the most. Remove one to add another.</p>;
+  return (
+    <form
+      className="grid grid-cols-[repeat(6,minmax(0,1fr))_auto] items-start gap-2"
+      onSubmit={(event) => {
+        event.preventDefault();
+        setIsTried(problems.size > 0);
+        if (problems.size > 0) return;
+        onAdd(variant);
+        setTyped({});
+      }}
+    >
+      {fields.map(([key, { label }]) => (
+        <TextField
+          key={key}
+          label={label}
+          placeholder="as it is"
+          value={typed[key] ?? ''}
+          problem={isTried ? problems.get(key) : null}
+          onChange={({ target }) => setTyped({ ...typed, [key]: target.value })}
+        />
+      ))}
+      <Button needsEngine type="submit" className="mt-5" disabled={filled.length === 0}>
+        Add variant
+      </Button>
+    </form>
   );
 }

@@ -2,9 +2,8 @@
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import { calls } from '../../state/calls.ts';
 import { ACCEPT_OUTAGE, ChangeDialog } from '../change-dialog.tsx';
-import { MembersFormView } from './members-form.tsx';
+import { MembersFormView, type MembersKind, useMembersForm } from './members-form.tsx';
 import { MembersPreviewView } from './members-preview.tsx';
-import { type MembersKind, useMembersForm } from './use-members-form.ts';
 
 const words: Record<MembersKind, { title: string; run: string; deletes: boolean }> = {
   add: { title: 'Add a node to', run: 'Add the node', deletes: false },

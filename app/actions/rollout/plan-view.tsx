@@ -1,12 +1,16 @@
 /** A plan: refusals, warnings, and the steps on each host with their diffs. */
+import { ChevronRight } from 'lucide-react';
 import { useState } from 'react';
 import type { ClusterPlan } from '../../../electron/contract/clusters.ts';
+import type { HostPlan } from '../../../electron/contract/plan.ts';
 import { survived } from '../../../electron/contract/survival.ts';
+import { breakable } from '../../ui/breakable.tsx';
+import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { Objections } from '../../ui/objections.tsx';
+import { ScrollRegion } from '../../ui/scroll-region.tsx';
 import { Swatch } from '../../ui/swatch.tsx';
 import { plural } from '../../words/format.ts';
-import { HostSteps } from './host-steps.tsx';
 
 export function PlanView({ plan }: { plan: ClusterPlan }) {
   const [shownId, setShownId] = useState<string | null>(null);
@@ -87,5 +91,153 @@ function Puts({ puts }: { puts: readonly string[] }) {
         </li>
       ))}
     </ul>
+  );
+}
+
+type Step = HostPlan['steps'][number];
+
+const tones: Record<Step['change'], string> = {
+  create: 'text-ok',
+  update: 'text-accent',
+  remove: 'text-bad',
+  start: 'text-ok',
+  restart: 'text-warn',
+  stop: 'text-bad',
+};
+/** Diffs of changes to existing things are expanded at first. */
+const openFirst = new Set<Step['change']>(['update', 'remove']);
+
+/** The planned steps for one host, in order, grouped by the same phases as the progress view. */
+function HostSteps({ host }: { host: HostPlan }) {
+  const [toggled, setToggled] = useState<ReadonlySet<string>>(new Set());
+  const [all, setAll] = useState(false);
+  const isOpen = (step: Step) => isFolded(step) && (all || openFirst.has(step.change) !== toggled.has(keyOf(step)));
+  const toggle = (step: Step) => {
+    const next = new Set(toggled);
+    if (!next.delete(keyOf(step))) next.add(keyOf(step));
+    setToggled(next);
+  };
+  return (
+    <div className="grid min-w-0 gap-2">
+      {host.steps.length === 0 ? (
+        <p className="rounded-lg border border-line bg-bg px-3 py-2.5 text-dim">{host.host} needs no changes.</p>
+      ) : (
+        <ScrollRegion
+          label={`Steps on ${host.host}`}
+          className="max-h-[46vh] overflow-y-auto rounded-lg border border-line bg-bg"
+        >
+          <ol>
+            {phasesOf(host.steps).map(({ phase, steps }, at) => (
+              <li key={phase} className="not-first:border-t">
+                <div className="flex items-center bg-raise/60 pr-1 pl-3">
+                  <h3 className="py-1 text-xs font-semibold text-dim">{phase}</h3>
+                  {at === 0 && (
+                    <Button
+                      look="ghost"
+                      size="sm"
+                      className="ml-auto h-6"
+                      aria-pressed={all}
+                      onClick={() => setAll(!all)}
+                    >
+                      {all ? 'Hide diffs' : 'Show all diffs'}
+                    </Button>
+                  )}
+                </div>
+                <ol>
+                  {steps.map((step) => (
+                    <StepRow key={keyOf(step)} step={step} isOpen={isOpen(step)} onToggle={() => toggle(step)} />
+                  ))}
+                </ol>
+              </li>
+            ))}
+          </ol>
+        </ScrollRegion>
+      )}
+      {host.hints.map((hint) => (
+        <p key={hint} className="text-xs text-dim">
+          Do this yourself: <code className="font-mono text-text">{hint}</code>
+        </p>
+      ))}
+    </div>
+  );
+}
+
+function StepRow({ step, isOpen, onToggle }: { step: Step; isOpen: boolean; onToggle: () => void }) {
+  const line = (
+    <>
+      <ChevronRight
+        aria-hidden
+        className={cn(
+          'mt-0.5 size-3.5 shrink-0 text-faint transition-transform',
+          isOpen && 'rotate-90',
+          !isFolded(step) && 'invisible',
+        )}
+      />
+      <span className={cn('w-13 shrink-0 text-xs font-medium', tones[step.change])}>{step.change}</span>
+      <span className="min-w-0 flex-1 font-mono text-xs">{breakable(step.target)}</span>
+      <span className="max-w-[45%] text-right font-mono text-2xs text-faint">
+        {isFolded(step) || step.diff === null ? <span className="font-sans">{whyOf(step)}</span> : step.diff.slice(2)}
+      </span>
+    </>
+  );
+  return (
+    <li className="border-t border-line/60">
+      {!isFolded(step) ? (
+        <div className="flex gap-2 px-2 py-1">{line}</div>
+      ) : (
+        <button
+          type="button"
+          aria-expanded={isOpen}
+          onClick={onToggle}
+          className="flex w-full gap-2 px-2 py-1 text-left -outline-offset-2 hover:bg-raise"
+        >
+          {line}
+        </button>
+      )}
+      {isOpen && step.diff !== null && <DiffLines diff={step.diff} target={step.target} />}
+    </li>
+  );
+}
+
+/** A diff of one added line is shown beside the step. Longer ones are folded below it. */
+function isFolded({ diff }: Step): boolean {
+  return diff !== null && (diff.includes('\n') || !diff.startsWith('+ '));
+}
+
+/** For something new, the reason is obvious, so the size of the diff is shown instead. */
+function whyOf({ change, why, diff }: Step): string {
+  return change !== 'create' ? why : diff === null ? '' : plural(diff.split('\n').length, 'line');
+}
+
+function keyOf(step: Step): string {
+  return `${step.phase} ${step.kind} ${step.change} ${step.target}`;
+}
+
+function phasesOf(steps: readonly Step[]): { phase: string; steps: Step[] }[] {
+  const phases = new Map<string, Step[]>();
+  for (const step of steps) phases.set(step.phase, [...(phases.get(step.phase) ?? []), step]);
+  return [...phases].map(([phase, ofPhase]) => ({ phase, steps: ofPhase }));
+}
+
+/** A diff with coloured lines. The lines also start with "+ " or "- ", for people who cannot see the colours. */
+function DiffLines({ diff, target }: { diff: string; target: string }) {
+  return (
+    <ScrollRegion label={`Changes to ${target}`} className="max-h-72 overflow-auto bg-panel py-1.5 -outline-offset-2">
+      <pre className="w-max min-w-full font-mono text-2xs leading-[1.6]">
+        {diff.split('\n').map((line, at) => (
+          <span
+            // oxlint-disable-next-line react/no-array-index-key -- lines of a fixed text have no other key
+            key={at}
+            className={cn(
+              'block px-9',
+              line.startsWith('+') && 'bg-okwash text-ok',
+              line.startsWith('-') && 'bg-badwash text-bad',
+            )}
+          >
+            {line === '' ? ' ' : line}
+          </span>
+        ))}
+      </pre>
+    </ScrollRegion>
   );
 }

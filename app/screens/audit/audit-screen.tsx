@@ -1,12 +1,17 @@
 /** All operations of this console: who, when, why, on what, and with which result. */
+import { useMutation } from '@tanstack/react-query';
+import { Download } from 'lucide-react';
 import { useState } from 'react';
+import { auditCsv, auditJson } from '../../actions/audit/audit-files.ts';
 import { AuditTable } from '../../actions/audit/audit-table.tsx';
 import { useAudit } from '../../actions/audit/use-audit.ts';
+import { calls } from '../../state/calls.ts';
 import { Busy } from '../../ui/busy.tsx';
 import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
+import { Menu, MenuItem } from '../../ui/menu.tsx';
+import { saveFile } from '../../ui/save-file.ts';
 import { AuditFilter, type AuditWanted, everything } from './audit-filter.tsx';
-import { ExportMenu } from './export-menu.tsx';
 
 const PAGE = 100;
 
@@ -57,5 +62,39 @@ export function AuditScreen() {
         </section>
       )}
     </div>
+  );
+}
+
+/** The export contains at most this many entries, the newest. `synod audit` has no such limit. */
+const MOST = 10_000;
+
+const formats = {
+  csv: { type: 'text/csv', write: auditCsv },
+  json: { type: 'application/json', write: auditJson },
+};
+
+/** Exports the filtered entries as a file. */
+function ExportMenu({ wanted }: { wanted: AuditWanted }) {
+  const { error, mutate: save } = useMutation({
+    mutationFn: async (format: keyof typeof formats) => {
+      const entries = await calls.audit.list.call({ ...wanted, limit: MOST });
+      const { type, write } = formats[format];
+      saveFile(`synod-audit-${new Date().toISOString().slice(0, 10)}.${format}`, write(entries), type);
+    },
+  });
+  return (
+    <>
+      <Menu
+        trigger={
+          <Button needsEngine>
+            <Download aria-hidden className="size-4" /> Export
+          </Button>
+        }
+      >
+        <MenuItem onClick={() => save('csv')}>CSV, for a spreadsheet</MenuItem>
+        <MenuItem onClick={() => save('json')}>JSON, with every step and command</MenuItem>
+      </Menu>
+      <FailureNote failure={error} className="mt-2" />
+    </>
   );
 }

@@ -1,15 +1,19 @@
 /** The start screen: all clusters and hosts, or ways to get started. */
-import { Plus } from 'lucide-react';
+import { EllipsisVertical, Plus } from 'lucide-react';
 import { useState } from 'react';
 import { AdoptDialog } from '../../actions/adopt/adopt-dialog.tsx';
+import { ChangeDialog } from '../../actions/change-dialog.tsx';
 import { ClusterFileDialog } from '../../actions/cluster-file/cluster-file-dialog.tsx';
+import { RebootDialog } from '../../actions/hosts/reboot-dialog.tsx';
 import { OperationProgress } from '../../actions/operation-progress.tsx';
 import { useScreenDialog } from '../../actions/requests.ts';
-import { fleet } from '../../live/fleet.ts';
+import { fleet, useHosts } from '../../live/fleet.ts';
 import { isRunning } from '../../live/operations.ts';
+import { calls } from '../../state/calls.ts';
 import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
 import { Card } from '../../ui/card.tsx';
+import { Menu, MenuItem } from '../../ui/menu.tsx';
 import { plural } from '../../words/format.ts';
 import { AddHostDialog } from './add-host-dialog.tsx';
 import { CasDialog } from './cas-dialog.tsx';
@@ -18,14 +22,12 @@ import { ClusterCard } from './cluster-card.tsx';
 import { CreateClusterDialog } from './create/create-cluster-dialog.tsx';
 import { RestoreDialog } from './create/restore-dialog.tsx';
 import { EmptyFleet } from './empty-fleet.tsx';
-import { FleetMenu } from './fleet-menu.tsx';
+import { HostChoice } from './host-choice.tsx';
 import { HostTable } from './hosts/host-table.tsx';
-import { ImportHostsDialog } from './import/import-hosts-dialog.tsx';
 import { ImportKeysDialog } from './import-keys-dialog.tsx';
+import { ImportHostsDialog } from './import/import-hosts-dialog.tsx';
 import { Lately } from './lately.tsx';
 import { NoCluster } from './no-cluster.tsx';
-import { RebootHostsDialog } from './reboot-hosts-dialog.tsx';
-import { StopLabDialog } from './stop-lab-dialog.tsx';
 
 const dialogs = [
   'addHost',
@@ -125,5 +127,75 @@ export function FleetScreen() {
       {dialog === 'importKeys' && <ImportKeysDialog onClose={onClose} />}
       {dialog === 'stopLab' && <StopLabDialog onClose={onClose} />}
     </div>
+  );
+}
+
+type FleetMenuChoice =
+  | 'importHosts'
+  | 'applyFile'
+  | 'restore'
+  | 'adopt'
+  | 'importKeys'
+  | 'cas'
+  | 'rebootHosts'
+  | 'stopLab';
+
+/** Less frequent actions on the fleet. */
+function FleetMenu(props: { hasHosts: boolean; hasLab: boolean; onChoose: (choice: FleetMenuChoice) => void }) {
+  const item = (choice: FleetMenuChoice, disabled = false) => ({
+    needsEngine: true,
+    disabled,
+    testId: `fleet-${choice}`,
+    onClick: () => props.onChoose(choice),
+  });
+  return (
+    <Menu
+      trigger={
+        <Button size="icon" className="size-8" aria-label="More on the fleet" data-testid="fleet-menu">
+          <EllipsisVertical aria-hidden className="size-4" />
+        </Button>
+      }
+    >
+      <MenuItem {...item('importHosts')}>Import hosts from ~/.ssh/config or Ansible…</MenuItem>
+      <MenuItem {...item('applyFile')}>Open a cluster file…</MenuItem>
+      <MenuItem {...item('restore', !props.hasHosts)}>Restore a backup into a new cluster…</MenuItem>
+      <MenuItem {...item('adopt', !props.hasHosts)}>Take over a cluster from its hosts…</MenuItem>
+      <MenuItem {...item('importKeys')}>Import keys from another console…</MenuItem>
+      <MenuItem {...item('cas')}>Company CAs…</MenuItem>
+      <MenuItem {...item('rebootHosts', !props.hasHosts)}>Reboot hosts…</MenuItem>
+      {props.hasLab && (
+        <MenuItem {...item('stopLab')} danger>
+          Remove the trial cluster…
+        </MenuItem>
+      )}
+    </Menu>
+  );
+}
+
+function RebootHostsDialog({ onClose }: { onClose: () => void }) {
+  const hosts = useHosts();
+  const [chosen, setChosen] = useState<readonly string[]>([]);
+  return (
+    <RebootDialog hosts={hosts.filter(({ hostId }) => chosen.includes(hostId))} onClose={onClose}>
+      <HostChoice hosts={hosts} chosen={chosen} onChange={setChosen} purpose="check" />
+    </RebootDialog>
+  );
+}
+
+/** Deletes the trial hosts on this computer. Asks for confirmation, because their data is deleted too. */
+function StopLabDialog({ onClose }: { onClose: () => void }) {
+  return (
+    <ChangeDialog
+      onClose={onClose}
+      size="sm"
+      title="Remove the trial cluster"
+      description="The hosts on this computer, their nodes and all their data are deleted. Your own hosts are not changed."
+      verb="Delete the trial"
+      look="dangerSolid"
+      confirm={{ name: 'trial' }}
+      order={{ confirm: 'lab' } as const}
+      run={(order) => calls.lab.down.call(order)}
+      onDone={onClose}
+    />
   );
 }

@@ -1,25 +1,29 @@
 /** The screen of one host: health, hardware, journal and setup. */
 import { SquareTerminal } from 'lucide-react';
-import { useEffect, useState } from 'react';
+import { useEffect, useMemo, useState } from 'react';
 import type { HostHealthSummary } from '../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { HostAnswer } from '../../actions/hosts/host-answer.tsx';
+import { JournalView } from '../../journal/journal-view.tsx';
 import { useHosts } from '../../live/fleet.ts';
 import { useHostHealth, useHostHealths } from '../../live/host-health.ts';
+import { knownOfHost } from '../../live/last-known.ts';
 import { MaintenanceMark } from '../../live/maintenance.tsx';
 import { type HostTab, hostTabs } from '../../route/route.ts';
 import { useLinkAtTime } from '../../route/router.ts';
+import { useNow } from '../../state/clock.ts';
+import { useEngineReached } from '../../state/connection.ts';
 import { openTerminal } from '../../terminal/open-terminals.ts';
 import { Button } from '../../ui/button.tsx';
-import { HostReachability } from '../../ui/condition.tsx';
+import { FindingIcon, HostReachability } from '../../ui/condition.tsx';
+import { Age } from '../../ui/figures.tsx';
 import { NotFound } from '../../ui/not-found.tsx';
 import { TabLink } from '../../ui/tab-link.tsx';
 import { HardwareTab } from './hardware/hardware-tab.tsx';
-import { HostJournal } from './host-journal.tsx';
 import { MaintenanceButtons } from './maintenance-buttons.tsx';
 import { OverviewTab } from './overview/overview-tab.tsx';
 import { SetupTab } from './setup/setup-tab.tsx';
-import { VerdictSentence } from './verdict-sentence.tsx';
+import { verdictOf } from './verdict.ts';
 
 const tabNames: Record<HostTab, string> = {
   overview: 'Overview',
@@ -94,4 +98,29 @@ function NoSuchHost({ hostId }: { hostId: string }) {
     return () => clearTimeout(timer);
   }, []);
   return isCertain ? <NotFound kind="Host" id={hostId} /> : null;
+}
+
+/** The host's system journal, as far as the login user may read it. */
+function HostJournal({ hostId, name }: { hostId: string; name: string }) {
+  const lanes = useMemo(() => [{ sourceId: hostId, name, memberSlot: null }], [hostId, name]);
+  return <JournalView of={{ kind: 'host', hostId }} name={name} lanes={lanes} />;
+}
+
+/** One sentence about the host's health, with the worst finding and its age. */
+function VerdictSentence({ host, health }: { host: HostView; health: HostHealthSummary | null }) {
+  const engineReached = useEngineReached();
+  const nowUnixMs = useNow();
+  const { level, answer, why } = verdictOf({ host, health, engineReached, nowUnixMs });
+  return (
+    <p className="mt-0.5 flex gap-2 text-dim">
+      <FindingIcon level={level} className="mt-0.5" />
+      <span>
+        <b className="font-semibold text-text" data-testid="host-answer">
+          {answer}
+        </b>{' '}
+        <span data-testid="host-why">{why}</span>
+        <Age at={health?.sampledAtUnixMs ?? knownOfHost(host).atUnixMs} always />
+      </span>
+    </p>
+  );
 }

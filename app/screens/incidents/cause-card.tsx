@@ -1,16 +1,20 @@
 /** The cause of what happened in a period, with links to its evidence. */
 import { ChartLine, Hand, ScrollText } from 'lucide-react';
-import type { Evidence, Explanation } from '../../../electron/contract/causes.ts';
+import type { Evidence, Explanation, Finding } from '../../../electron/contract/causes.ts';
 import type { Failure } from '../../../electron/contract/model.ts';
+import { WayButtons } from '../../actions/outage/way-buttons.tsx';
+import { waysOf } from '../../actions/remedy-ways.ts';
+import { useCluster } from '../../live/fleet.ts';
 import { choiceSettings, fixedChoice, type PeriodChoice } from '../../live/period-choice.ts';
-import { addressWith } from '../../route/router.ts';
+import { addressWith, goToQuery } from '../../route/router.ts';
 import { Busy } from '../../ui/busy.tsx';
 import { Card } from '../../ui/card.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { Fold } from '../../ui/fold.tsx';
+import { Prose } from '../../ui/prose.tsx';
+import { RunbookLinks } from '../../ui/runbook-link.tsx';
 import { formatClock } from '../../words/format.ts';
 import { useSelection } from './address.ts';
-import { NextStep } from './next-step.tsx';
 
 export function CauseCard(props: { explanation: Explanation | null; failure: Failure | null; isOfBundle?: boolean }) {
   const { explanation, failure, isOfBundle = false } = props;
@@ -131,5 +135,36 @@ function addressOf({ link, fromUnixMs, toUnixMs }: Evidence, choice: PeriodChoic
   if (link.kind === 'chart') return addressWith({ ...time, series: link.keys.join(',') });
   return addressWith(
     link.kind === 'journal' ? { ...time, list: 'journal', node: link.nodeId } : { ...time, list: 'actions' },
+  );
+}
+
+/**
+ * What to do about a cause: its next step, and a button or a link for each remedy. `clusterId` null: the cause is from
+ * a bundle, whose cluster cannot be reached from here.
+ */
+function NextStep({ finding, clusterId }: { finding: Finding; clusterId: string | null }) {
+  const { nextStep, remedies = [], nodeIds } = finding;
+  const cluster = useCluster(clusterId ?? '');
+  if (nextStep === undefined) return null;
+  // This page has the journal of the period.
+  const journals = remedies
+    .filter(({ kind }) => kind === 'showLog')
+    .map(({ node = 'the node' }) => ({
+      label: `Logs of ${node}`,
+      run: () =>
+        goToQuery({
+          list: 'journal',
+          node: cluster?.nodes.find(({ name }) => name === node)?.nodeId ?? nodeIds[0] ?? null,
+        }),
+    }));
+  const others = remedies.filter(({ kind }) => kind !== 'showLog');
+  return (
+    <div className="flex flex-wrap items-center gap-x-2 gap-y-1" data-testid="cause-next-step">
+      <p className="mr-1">
+        <b className="font-medium">What to do:</b> <Prose text={nextStep} />
+      </p>
+      {cluster !== null && <WayButtons ways={[...waysOf(others, cluster), ...journals]} />}
+      <RunbookLinks remedies={remedies} />
+    </div>
   );
 }

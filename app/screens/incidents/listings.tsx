@@ -1,21 +1,24 @@
 /** Events, journal and actions of the period. Once opened, they stay in sight below the charts and follow the selected moment. */
 import { useMutation } from '@tanstack/react-query';
 import { ChevronDown } from 'lucide-react';
-import { type SubmitEvent, useState } from 'react';
+import { type SubmitEvent, useEffect, useMemo, useRef, useState } from 'react';
 import type { Happenings, PeriodJournal } from '../../../electron/contract/incidents.ts';
 import type { Period } from '../../../electron/contract/period.ts';
 import { AuditTable } from '../../actions/audit/audit-table.tsx';
+import { pointedAt } from '../../charts/chart-context.ts';
 import { goToQuery } from '../../route/router.ts';
 import { calls } from '../../state/calls.ts';
 import { failureOf } from '../../state/failure.ts';
+import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
+import { EventIcon } from '../../ui/event-icon.tsx';
 import { ScrollRegion } from '../../ui/scroll-region.tsx';
 import { Segmented } from '../../ui/segmented.tsx';
-import { formatClock } from '../../words/format.ts';
-import { listings, useSelection } from './address.ts';
+import { formatClock, formatDay } from '../../words/format.ts';
+import { holdMoment, listings, useSelection } from './address.ts';
 import { Missing } from './bundle-buttons.tsx';
-import { EventList } from './event-list.tsx';
+import { chronicleOf } from './chronicle.ts';
 import { PeriodJournalCard } from './period-journal.tsx';
 
 interface ListingsProps {
@@ -103,5 +106,48 @@ export function Listings({ happenings, period, journal, onNotesChanged }: Listin
         </ScrollRegion>
       )}
     </section>
+  );
+}
+
+/** Events, actions and notes. The last one up to the selected moment is marked and kept in sight. */
+function EventList(props: { happenings: Happenings; period: Period; onRemoveNote: ((noteId: string) => void) | null }) {
+  const { happenings, period, onRemoveNote } = props;
+  const all = useMemo(() => chronicleOf(happenings, period), [happenings, period]);
+  const current = useStore(pointedAt, (at) => all.findLastIndex(({ atUnixMs }) => Math.floor(atUnixMs) <= (at ?? 0)));
+  const scroller = useRef<HTMLElement>(null);
+  useEffect(() => {
+    const list = scroller.current;
+    const line = list?.querySelectorAll('li')[current];
+    // Lines must not move away under the pointer.
+    if (list && line && !list.matches(':hover')) list.scrollTop = line.offsetTop - list.clientHeight / 3;
+  }, [current]);
+  return (
+    <ScrollRegion ref={scroller} label="List of events" className="relative min-h-0 overflow-y-auto">
+      {all.length === 0 && <p className="text-dim">No events in this period.</p>}
+      <ol>
+        {all.map(({ key, atUnixMs, level, subject, text }, at) => (
+          <li key={key} className={cn('flex rounded px-1.5 hover:bg-raise', at === current && 'bg-accentwash')}>
+            <button
+              type="button"
+              className="flex flex-1 gap-2 py-0.5 text-left text-dim"
+              onClick={() => holdMoment(atUnixMs)}
+            >
+              <span className="shrink-0 font-mono text-xs/5">
+                {formatDay(atUnixMs)} {formatClock(atUnixMs, true)}
+              </span>
+              <EventIcon level={level} />
+              <span className="[overflow-wrap:anywhere]">
+                <b className="font-medium text-text">{subject}</b> {text}
+              </span>
+            </button>
+            {level === 'note' && onRemoveNote !== null && (
+              <Button needsEngine look="ghost" size="sm" className="h-6" onClick={() => onRemoveNote(key)}>
+                Remove note
+              </Button>
+            )}
+          </li>
+        ))}
+      </ol>
+    </ScrollRegion>
   );
 }

@@ -1,15 +1,20 @@
 /** The charts of the cluster or of one of its hosts, with scrubber, incidents, events and evidence on the same axis. */
 import { useMemo } from 'react';
+import { formatBytes, formatPercent } from '../../../cluster-node/contract/wording.ts';
 import type { Bundle } from '../../../electron/contract/bundle.ts';
 import type { Explanation } from '../../../electron/contract/causes.ts';
 import type { Happenings, Outline } from '../../../electron/contract/incidents.ts';
+import { type Metric, metricsOf, splitSeriesKey, subjectKindOf } from '../../../electron/contract/metrics.ts';
 import { type Inquiry, InquiryContext } from '../../charts/chart-context.ts';
+import type { ChartLine } from '../../charts/chart-line.ts';
 import { MemberCharts } from '../../charts/cluster/cluster-charts.tsx';
 import { type Charted, ChartsOfHost } from '../../charts/host-charts.tsx';
+import { TimeChart } from '../../charts/time-chart.tsx';
 import { goToQuery, useLinkAtTime } from '../../route/router.ts';
+import { nodeColour } from '../../ui/node-colour.ts';
 import { Segmented } from '../../ui/segmented.tsx';
+import { formatCompact, formatMs } from '../../words/format.ts';
 import { comparisons, holdMoment, useSelection } from './address.ts';
-import { EvidenceCharts } from './evidence-charts.tsx';
 import { Lanes, Scrubber } from './lanes.tsx';
 import { proofOf } from './proof.ts';
 
@@ -84,4 +89,42 @@ export function PeriodCharts(props: {
 
 function chartedOf({ hostId, mountPoints }: Outline['members'][number], { members }: Outline): Charted {
   return { hostId, mountPoints, nodes: members.filter((member) => member.hostId === hostId) };
+}
+
+const formats: Partial<Record<Metric['unit'], (value: number) => string>> = {
+  ms: formatMs,
+  ratio: formatPercent,
+  bytes: formatBytes,
+  bytesPerSecond: formatBytes,
+};
+
+/** One chart for each metric among the series that a piece of evidence names. */
+function EvidenceCharts({ outline, series }: { outline: Outline; series: readonly string[] }) {
+  return Array.from(
+    Map.groupBy(series, (key) => splitSeriesKey(key).metric),
+    ([name, keys]) => {
+      const kind = subjectKindOf(splitSeriesKey(keys[0] ?? '').subject) ?? 'node';
+      const { unit = 'count', help } = new Map(metricsOf(kind)).get(name) ?? {};
+      return (
+        <div key={name} className="relative mb-1.5 bg-accent/5 [&>figure]:border-t-0" data-testid="evidence-chart">
+          <p className="border-t border-line px-3.5 pt-1.5 text-xs font-medium">{help}</p>
+          <TimeChart
+            title="Evidence"
+            unit={unit}
+            saysUnit={unit !== 'ms'}
+            lines={keys.map((key) => lineOf(key, outline))}
+            format={formats[unit] ?? formatCompact}
+          />
+        </div>
+      );
+    },
+  );
+}
+
+function lineOf(series: string, { name, members }: Outline): ChartLine {
+  const member = members.find(({ nodeId, hostId }) => series.startsWith(nodeId) || series.startsWith(hostId));
+  if (member === undefined) return { series, name, colour: 'var(--color-accent)', group: null };
+  const line = { series, colour: nodeColour(member.memberSlot), group: member.memberSlot };
+  if (series.startsWith(member.hostId)) return { ...line, name: member.hostName };
+  return { ...line, name: member.name, idleWhile: `${member.nodeId}/decidedUpTo` };
 }

@@ -1,13 +1,27 @@
 /** Settings of this console and browser. They do not affect clusters. */
-import type { ReactNode } from 'react';
-import { type Preference, theme, timeZone } from '../../state/preferences.ts';
+import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query';
+import { type ReactNode, type SubmitEvent, useState } from 'react';
+import { type Thresholds, thresholdsSchema } from '../../../electron/contract/incidents.ts';
+import { readDuration } from '../../../electron/contract/quantities.ts';
+import {
+  notificationPermission,
+  type Permission,
+  tryNotification,
+  wantNotifications,
+} from '../../live/incidents/notify.ts';
+import { formatRoute } from '../../route/route.ts';
+import { calls, perOccasion } from '../../state/calls.ts';
+import { connection, useEngineReached } from '../../state/connection.ts';
+import { failureOf } from '../../state/failure.ts';
+import { notifications, type Preference, theme, timeZone } from '../../state/preferences.ts';
 import { useStore } from '../../state/store.ts';
+import { Button } from '../../ui/button.tsx';
 import { Card } from '../../ui/card.tsx';
+import { FailureNote } from '../../ui/failure-note.tsx';
+import { TextField } from '../../ui/field.tsx';
+import { Unknown } from '../../ui/figures.tsx';
 import { Segmented } from '../../ui/segmented.tsx';
-import { About } from './about.tsx';
-import { NotificationSetting } from './notification-setting.tsx';
-import { Setting } from './setting.tsx';
-import { ThresholdSettings } from './threshold-settings.tsx';
+import { formatDateTime } from '../../words/format.ts';
 
 export function SettingsScreen() {
   return (
@@ -46,5 +60,148 @@ function Choice<T extends string>(props: {
       options={choices.map((value) => ({ value, label: props.names[value] }))}
       onChange={choose}
     />
+  );
+}
+
+/** Version, start time and state folder of the engine. */
+function About() {
+  const reached = useEngineReached();
+  // Requested again after each reconnect, because it may be a different engine.
+  const since = useStore(connection, ({ sinceUnixMs }) => sinceUnixMs);
+  const { data: last = null } = useQuery(
+    perOccasion(
+      String(since),
+      calls.console.about.queryOptions({ enabled: reached, placeholderData: keepPreviousData }),
+    ),
+  );
+  const said = (text: string | undefined) =>
+    text === undefined ? <Unknown /> : <span className="font-mono text-xs break-all select-all">{text}</span>;
+  return (
+    <Card title="This console" testId="about">
+      <Setting name="Version" hint="The nodes and agents that it installs have the same version.">
+        {said(last?.engineVersion)}
+      </Setting>
+      <Setting
+        name="State folder"
+        hint="Contains the fleet, trusted host keys, history and the clusters' CA keys. Back it up."
+      >
+        {said(last?.stateFolder)}
+      </Setting>
+      <Setting name="Started as" hint={last === null ? undefined : `Since ${formatDateTime(last.startedAtUnixMs)}.`}>
+        {said(last?.startedAs)}
+      </Setting>
+      <Setting name="Gallery" hint="Every component in all its states, for developers of the console.">
+        <a className="text-accent underline" href={formatRoute({ screen: 'gallery' })}>
+          Open the gallery
+        </a>
+      </Setting>
+    </Card>
+  );
+}
+
+const hints: Record<Permission, string> = {
+  default: 'Notifies when an incident begins and ends. Switching it on asks for permission.',
+  granted: 'Notifies when an incident begins and ends, while the console is open.',
+  denied: 'The browser or system blocks notifications. Allow them there for this address, then switch this on.',
+  absent: 'This browser does not support notifications.',
+};
+
+function NotificationSetting() {
+  const wanted = useStore(notifications.store);
+  const [permission, setPermission] = useState(notificationPermission);
+  const isOn = wanted === 'on' && permission === 'granted';
+  const choose = async (value: 'on' | 'off') => {
+    if (value === 'off') notifications.choose('off');
+    else setPermission(await wantNotifications());
+  };
+  return (
+    <Setting name="Desktop notifications" hint={hints[permission]}>
+      {isOn && (
+        <Button size="sm" onClick={tryNotification}>
+          {' '}
+          Test{' '}
+        </Button>
+      )}
+      <Segmented
+        label="Desktop notifications"
+        value={isOn ? 'on' : 'off'}
+        options={[
+          { value: 'off', label: 'Off' },
+          { value: 'on', label: 'On' },
+        ]}
+        onChange={(value) => void choose(value)}
+      />
+    </Setting>
+  );
+}
+
+const fields = [
+  [
+    'lastsSeconds',
+    'Shortest incident, s',
+    'An incident opens once a problem has lasted this long, and closes this long after it ends.',
+  ],
+  ['slowFactor', 'Slow commits, times the usual', 'Compares the 99th percentile with its ten-minute median.'],
+  ['slowFloorMs', 'Slow commits, at least ms', 'Faster commits are never an incident.'],
+] as const;
+
+const { minValue, maxValue } = thresholdsSchema.shape.slowFactor.unwrap();
+const factorInput = { type: 'number', min: minValue ?? undefined, max: maxValue ?? undefined, step: 'any' };
+
+/** The thresholds at which the engine opens incidents. */
+function ThresholdSettings() {
+  const { data, error } = useQuery(calls.incidents.thresholds.queryOptions({ enabled: useEngineReached() }));
+  return data === undefined ? <FailureNote failure={error} /> : <Form kept={data} />;
+}
+
+function Form({ kept }: { kept: Thresholds }) {
+  const [said, setSaid] = useState('');
+  const { mutate } = useMutation(
+    calls.incidents.setThresholds.mutationOptions({
+      onSettled: (_, error) => setSaid(error === null ? 'Saved.' : failureOf(error).message),
+    }),
+  );
+  const save = (event: SubmitEvent<HTMLFormElement>) => {
+    event.preventDefault();
+    const given = new FormData(event.currentTarget);
+    const text = (name: keyof Thresholds) => given.get(name) as string;
+    const lastsMs = readDuration(text('lastsSeconds'), { bare: 's', min: 2000, max: 600_000, step: 1000 });
+    const slowFloorMs = readDuration(text('slowFloorMs'), { bare: 'ms', min: 1, max: 60_000 });
+    if (typeof lastsMs !== 'number') return setSaid(`Shortest incident: ${lastsMs.message}.`);
+    if (typeof slowFloorMs !== 'number') return setSaid(`Slow commits: ${slowFloorMs.message}.`);
+    mutate({ lastsSeconds: lastsMs / 1000, slowFactor: Number(text('slowFactor')), slowFloorMs });
+  };
+  return (
+    <form onSubmit={save} className="grid grid-cols-3 gap-3 border-t border-line pt-2.5">
+      {fields.map(([name, label, hint]) => (
+        <TextField
+          key={name}
+          {...{ name, label, hint }}
+          {...(name === 'slowFactor' && factorInput)}
+          required
+          defaultValue={kept[name]}
+          onChange={() => setSaid('')}
+        />
+      ))}
+      <p className="col-span-3 flex items-center gap-3">
+        <Button needsEngine type="submit" size="sm">
+          Save thresholds
+        </Button>
+        <output className="text-xs text-dim">{said}</output>
+      </p>
+    </form>
+  );
+}
+
+/** One setting with its name, explanation and control. */
+function Setting({ name, hint, children }: { name: string; hint?: ReactNode; children: ReactNode }) {
+  return (
+    <div className="flex items-center justify-between gap-6 border-line py-2.5 not-first-of-type:border-t last:pb-0">
+      <div>
+        <h3 className="font-medium">{name}</h3>
+        {hint !== undefined && <p className="text-xs text-dim">{hint}</p>}
+      </div>
+      <div className="flex max-w-1/2 shrink-0 items-center gap-2">{children}</div>
+    </div>
   );
 }

@@ -1,13 +1,14 @@
 /** The command palette: finds screens and actions by a few letters. */
+import * as z from 'zod';
 import { Autocomplete } from '@base-ui/react/autocomplete';
 import { Dialog } from '@base-ui/react/dialog';
 import { ArrowRight, Search, Zap } from 'lucide-react';
 import { useCallback, useEffect, useMemo, useState } from 'react';
+import type { Offer } from '../../../electron/contract/actions.ts';
 import { fleet } from '../../live/fleet.ts';
+import { engine } from '../../state/connection.ts';
 import { takeTypedAhead } from '../keys.ts';
 import { entriesOf, type OffersOf, type PaletteEntry } from './entries.ts';
-import { offersNow } from './offers-now.ts';
-import { recentEntries, rememberEntry } from './recent.ts';
 import { search } from './search.ts';
 
 const SHOWN = 40;
@@ -108,4 +109,39 @@ function OpenPalette({ offersOf, onClose }: { offersOf: OffersOf; onClose: () =>
 function Mark({ kind }: { kind: PaletteEntry['kind'] }) {
   const Icon = kind === 'go' ? ArrowRight : Zap;
   return <Icon aria-hidden className="size-3.5 shrink-0 text-faint" />;
+}
+
+/** Without an answer by then, the palette opens without actions. */
+const PATIENCE_MS = 500;
+
+/** Tells the actions that the engine offers for each cluster now, and tells them again with each late answer. */
+async function offersNow(tell: (offersOf: OffersOf) => void): Promise<void> {
+  const offers = new Map<string, readonly Offer[]>();
+  const tellKnown = () => tell((clusterId) => offers.get(clusterId) ?? []);
+  let isLate = false;
+  const asked = (fleet.get()?.clusters ?? []).map(async ({ clusterId }) => {
+    offers.set(clusterId, await engine().actions.offers({ clusterId }));
+    if (isLate) tellKnown();
+  });
+  await Promise.race([Promise.allSettled(asked), new Promise((resolve) => setTimeout(resolve, PATIENCE_MS))]);
+  isLate = true;
+  tellKnown();
+}
+
+const STORED_AS = 'synod.recent';
+const KEPT = 8;
+const storedSchema = z.array(z.string()).catch([]);
+
+/** The last selected entries of the command palette, kept in this browser. Ids, newest first. */
+function recentEntries(): readonly string[] {
+  try {
+    return storedSchema.parse(JSON.parse(localStorage.getItem(STORED_AS) ?? '[]'));
+  } catch {
+    return [];
+  }
+}
+
+function rememberEntry(id: string): void {
+  const kept = [id, ...recentEntries().filter((each) => each !== id)].slice(0, KEPT);
+  localStorage.setItem(STORED_AS, JSON.stringify(kept));
 }

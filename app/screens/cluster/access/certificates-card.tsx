@@ -1,13 +1,21 @@
 /** When the cluster's certificates expire, and the ways to replace them and to keep the CA key. */
+import { useQuery } from '@tanstack/react-query';
+import { formatDuration, roughly } from '../../../../cluster-node/contract/wording.ts';
+import type { ListedCertificate } from '../../../../electron/contract/access.ts';
+import { certificateName, certificateStates } from '../../../../electron/contract/access-words.ts';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../../electron/contract/certificates.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { openClusterDialog } from '../../../actions/requests.ts';
-import { useNow } from '../../../state/clock.ts';
+import { calls, perOccasion } from '../../../state/calls.ts';
+import { useAtNow, useNow } from '../../../state/clock.ts';
 import { Card } from '../../../ui/card.tsx';
+import { cn } from '../../../ui/class-names.ts';
+import { FailureNote } from '../../../ui/failure-note.tsx';
 import { Unknown } from '../../../ui/figures.tsx';
+import { ScrollRegion } from '../../../ui/scroll-region.tsx';
+import { TableHead } from '../../../ui/table-head.tsx';
 import { WorkRow } from '../../../ui/work-row.tsx';
 import { formatDate } from '../../../words/format.ts';
-import { CertificateTable } from './certificate-table.tsx';
 
 const replacements = {
   none: null,
@@ -69,4 +77,57 @@ function Expiry({ at }: { at: number | null }) {
       {formatDate(at)}.
     </span>
   );
+}
+
+const YEAR_MS = 365.25 * 86_400_000;
+const tones = {
+  valid: 'text-dim',
+  endsSoon: 'text-warn',
+  untrusted: 'text-warn',
+  expired: 'text-bad',
+  notYetValid: 'text-bad',
+  damaged: 'text-bad',
+};
+
+/** The certificates that this computer has of the cluster, with their dates. */
+function CertificateTable({ cluster }: { cluster: ClusterView }) {
+  const { clusterId, keys, certificatesExpireAtUnixMs, nodes } = cluster;
+  const occasion = JSON.stringify([keys, certificatesExpireAtUnixMs, nodes.length]);
+  const { data = [], error } = useQuery(
+    perOccasion(occasion, calls.access.certificates.queryOptions({ input: { clusterId } })),
+  );
+  if (error !== null) return <FailureNote failure={error} />;
+  return (
+    <ScrollRegion label="Certificates and their dates" className="max-h-[28rem] overflow-y-auto -outline-offset-2">
+      <table className="name w-full table-fixed border-collapse text-left" data-testid="certificates">
+        <TableHead
+          columns={['certificate of', 'from', 'until', 'left']}
+          className="not-first:w-24 last:w-20 last:pr-0 last:text-right"
+        />
+        <tbody>
+          {data.map((one) => (
+            <tr key={`${one.kind} ${one.name}`} className="border-t border-line *:py-1">
+              <th scope="row" className="truncate pr-2 font-normal" title={one.path}>
+                {certificateName(one)}
+              </th>
+              <td className="text-dim">{one.validity === null ? <Unknown /> : formatDate(one.validity.fromUnixMs)}</td>
+              <td>{one.validity === null ? <Unknown /> : formatDate(one.validity.untilUnixMs)}</td>
+              <td className={cn('text-right', tones[one.state], one.state !== 'valid' && 'font-medium')}>
+                <Left {...one} />
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </ScrollRegion>
+  );
+}
+
+function Left({ state, validity }: ListedCertificate) {
+  return useAtNow((now) => {
+    if (validity === null || (state !== 'valid' && state !== 'endsSoon')) return certificateStates[state];
+    const leftMs = validity.untilUnixMs - now;
+    if (leftMs <= 0) return certificateStates.expired;
+    return leftMs < 2 * YEAR_MS ? formatDuration(roughly(leftMs)) : `${(leftMs / YEAR_MS).toFixed(1)} years`;
+  });
 }

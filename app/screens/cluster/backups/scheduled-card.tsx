@@ -1,15 +1,23 @@
 /** The backups that a cluster's nodes take by themselves. */
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
+import { backupStoreSchema, locationOf } from '../../../../cluster-node/contract/backups.ts';
 import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { pathIn } from '../../../../electron/contract/local-paths.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import {
   describeBackupSettings,
   describeCopies,
   describeInEffect,
   describeSchedule,
+  KEEP_FORMS,
+  readKeep,
+  showKeep,
   takesBackups,
 } from '../../../../electron/contract/scheduled-backups.ts';
+import { FolderView, useFolder } from '../../../actions/backup/folder-view.tsx';
+import { RecipientsField, recipientsIn } from '../../../actions/backup/recipients-field.tsx';
+import { loginOf, NO_LOGIN, S3Fields, type TypedLogin } from '../../../actions/backup/s3-fields.tsx';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { openClusterDialog } from '../../../actions/requests.ts';
 import { NotApplied } from '../../../actions/rollout/apply.tsx';
@@ -17,14 +25,13 @@ import { calls, perOccasion } from '../../../state/calls.ts';
 import { Busy } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
-import { Prose } from '../../../ui/prose.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
+import { TextField } from '../../../ui/field.tsx';
 import { Ago } from '../../../ui/figures.tsx';
+import { Prose } from '../../../ui/prose.tsx';
 import { TableHead } from '../../../ui/table-head.tsx';
 import { formatCount, formatDateTime } from '../../../words/format.ts';
 import { RestoreFileDialog } from './restore-dialog.tsx';
-import { SaveDialog } from './save-dialog.tsx';
-import { StoreDialog } from './store-dialog.tsx';
 import { VerifyDialog } from './verify-dialog.tsx';
 
 const columns = ['taken', 'up to revision', 'size', 'copies'];
@@ -140,5 +147,88 @@ export function ScheduledCard({ cluster }: { cluster: ClusterView }) {
         </ChangeDialog>
       )}
     </Card>
+  );
+}
+
+/** Copies a scheduled backup to this computer, under its name. */
+function SaveDialog({ name, onClose }: { name: string; onClose: () => void }) {
+  const folder = useFolder();
+  return (
+    <ChangeDialog
+      onClose={onClose}
+      title="Save a backup"
+      description={name}
+      verb="Save in this folder"
+      order={folder.shown?.folder ?? null}
+      run={(at) => calls.backups.save.call({ from: name, to: pathIn(at, name) })}
+      renderResult={({ path }) => <p className="[overflow-wrap:anywhere]">Saved to {path}.</p>}
+    >
+      <FolderView folder={folder} />
+    </ChangeDialog>
+  );
+}
+
+/** Sets what is kept of scheduled backups, who can read them, and where they are sent. */
+function StoreDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () => void }) {
+  const { keep: keptBefore, recipients: keysBefore = [], store: before } = cluster.backups?.settings ?? {};
+  const [ages, setAges] = useState(showKeep(keptBefore));
+  const [keys, setKeys] = useState(keysBefore.join(' '));
+  const [place, setPlace] = useState(before ? locationOf(before) : '');
+  const [typed, setTyped] = useState<TypedLogin>(
+    before?.kind === 's3' ? { ...NO_LOGIN, ...before, ca: before.ca ?? '' } : NO_LOGIN,
+  );
+  const [keep, recipients] = [readKeep(ages), recipientsIn(keys)];
+  const location = place.trim().replace(/\/+$/, '');
+  const isS3 = /^https?:/.test(location);
+  const { secretKey, sessionToken, ...login } = loginOf(typed);
+  const store =
+    location === ''
+      ? null
+      : backupStoreSchema.safeParse(
+          isS3 ? { kind: 's3', url: location, ...login } : { kind: 'folder', path: location },
+        );
+  return (
+    <ChangeDialog
+      onClose={onClose}
+      size="lg"
+      title={`Scheduled backups of ${cluster.name}`}
+      description="The running nodes take this over without a restart. Test the backups afterwards."
+      verb="Save"
+      mayRun={keep !== null && recipients !== null && store?.success !== false}
+      asksWhy
+      order={{
+        clusterId: cluster.clusterId,
+        keep,
+        recipients: recipients?.length ? recipients : null,
+        store: store?.data ?? null,
+        ...(isS3 && secretKey !== '' && { secretKey }),
+        ...(isS3 && sessionToken && { sessionToken }),
+      }}
+      run={(order, { why }) => calls.backups.configure.call({ ...order, why })}
+    >
+      <TextField
+        label="Keep"
+        hint={`The newest three, and one for each of so many ${KEEP_FORMS}.`}
+        problem={keep === null ? `give ${KEEP_FORMS}` : null}
+        value={ages}
+        onChange={(event) => setAges(event.target.value)}
+      />
+      <RecipientsField value={keys} onChange={setKeys} />
+      <TextField
+        label="Store"
+        placeholder="none: on the hosts only"
+        hint="https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX] for S3, or a folder that exists on every host, such as an NFS mount."
+        problem={store?.error?.issues[0]?.message}
+        value={place}
+        onChange={(event) => setPlace(event.target.value)}
+      />
+      {isS3 && (
+        <S3Fields
+          typed={typed}
+          onChange={setTyped}
+          {...(before?.kind === 's3' && { secretHint: 'Empty: as before.' })}
+        />
+      )}
+    </ChangeDialog>
   );
 }

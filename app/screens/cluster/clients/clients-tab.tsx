@@ -2,6 +2,13 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import {
+  type ClientsSample,
+  failuresIn,
+  RECENT_CALLS_MS,
+  totalOf,
+} from '../../../../cluster-node/contract/client-calls.ts';
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import {
   type ClientTable,
   firstOf,
   firstSizes,
@@ -17,13 +24,17 @@ import { choiceSettings, parseChoice, usualChoice } from '../../../live/period-c
 import { goToQuery, useRouteQuery } from '../../../route/router.ts';
 import { calls } from '../../../state/calls.ts';
 import { engineTime } from '../../../state/clock.ts';
+import { useEngineReached } from '../../../state/connection.ts';
 import { Button } from '../../../ui/button.tsx';
+import { Card } from '../../../ui/card.tsx';
+import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
+import { KeyFigure, KeyFigureRow } from '../../../ui/key-figure.tsx';
+import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { Segmented } from '../../../ui/segmented.tsx';
-import { formatClock, formatDate } from '../../../words/format.ts';
+import { TableHead } from '../../../ui/table-head.tsx';
+import { formatClock, formatCount, formatDate, formatMs } from '../../../words/format.ts';
 import { LazyCharts } from '../lazy-charts.tsx';
-import { ClientFigures } from './client-figures.tsx';
-import { ListCard } from './list-card.tsx';
 
 const ROWS = 10;
 const REQUEST_ROWS = 5;
@@ -145,4 +156,114 @@ function Sizes({ clusterId }: { clusterId: string }) {
       }
     />
   );
+}
+
+/** What the client ports of the cluster's nodes do now. */
+function ClientFigures({ cluster }: { cluster: ClusterView }) {
+  const counting = cluster.nodes.flatMap(({ sample }) => sample?.clients ?? []);
+  const sum = (figure: (clients: ClientsSample) => number) =>
+    counting.length === 0 ? null : formatCount(counting.reduce((total, one) => total + figure(one), 0));
+  return (
+    <KeyFigureRow isCurrent={useEngineReached()}>
+      <RequestFigures cluster={cluster} />
+      <KeyFigure term="Refused handshakes" note={`in ${formatDuration(RECENT_CALLS_MS)}`}>
+        {sum(({ recent }) => totalOf(recent.refusedHandshakes))}
+      </KeyFigure>
+      <KeyFigure term="Connections">{sum(({ connections }) => connections)}</KeyFigure>
+      <KeyFigure term="Watchers">{sum(({ watchers }) => watchers)}</KeyFigure>
+    </KeyFigureRow>
+  );
+}
+
+export function RequestFigures({ cluster, href }: { cluster: ClusterView; href?: string }) {
+  const { nodes, health, clients } = cluster;
+  const counting = nodes.flatMap(({ sample }) => sample?.clients ?? []);
+  const recently = (count: (recent: ClientsSample['recent']) => number) =>
+    counting.reduce((sum, { recent }) => sum + count(recent), 0);
+  const perSecond = (count: number) => formatCount(Math.ceil((count * 1000) / RECENT_CALLS_MS));
+  const failed = recently(({ calls }) => failuresIn(calls));
+  // Nodes cannot count the clients that never reach them, but the probes fail as those do.
+  const isShutOut =
+    recently(({ refusedHandshakes }) => totalOf(refusedHandshakes)) > 0 ||
+    clients?.findings.some(({ seenBy }) => seenBy.length > 0);
+  const errors = failed > 0 ? `${perSecond(failed)} fail` : isShutOut ? 'connections fail' : null;
+  const p99s = nodes.flatMap(({ sample }) => sample?.callLatency?.p99Ms ?? []);
+  const isKnown = counting.length > 0;
+  return (
+    <>
+      <KeyFigure
+        term={
+          isKnown && counting.length < nodes.length
+            ? `Requests at ${counting.length} of ${nodes.length} nodes`
+            : 'Requests'
+        }
+        href={href}
+        note={`/s · ${errors ?? 'no errors'}`}
+        tone={errors !== null && (health.level === 'bad' || health.level === 'warn') ? health.level : undefined}
+      >
+        {isKnown ? perSecond(recently(({ calls }) => totalOf(calls))) : null}
+      </KeyFigure>
+      <KeyFigure term="Latency, p99" href={href} note={p99s.length === 0 ? '' : 'ms'}>
+        {p99s.length > 0 ? formatMs(Math.max(...p99s)) : isKnown ? '–' : null}
+      </KeyFigure>
+    </>
+  );
+}
+
+const figures = new Set(['requests', 'received', 'sent', 'took', 'keys', 'size']);
+/** Columns with texts that clients choose, which may be long. */
+const names = new Set(['prefix', 'client', 'certificate', 'user']);
+
+/** `empty` is shown in place of a table without rows. */
+function ListCard(props: { table: ClientTable; empty: string; aside?: ReactNode; className?: string }) {
+  const { title, headers, rows, hasErrors = [] } = props.table;
+  return (
+    <Card title={title} aside={props.aside} className={props.className ?? ''}>
+      {rows.length === 0 ? (
+        <p className="py-1 text-faint">{props.empty}</p>
+      ) : (
+        <ScrollRegion label={`${title}, table`} className="overflow-x-auto">
+          <table className="w-full border-collapse text-left">
+            <TableHead columns={headers.map((header) => [header, placeOf(header)])} />
+            <tbody>
+              {rows.map((cells, row) => (
+                <tr key={JSON.stringify(cells)} className="border-t border-line align-baseline">
+                  {headers.map((header, at) => (
+                    <Cell
+                      key={header}
+                      header={header}
+                      text={cells[at] ?? ''}
+                      isError={hasErrors[row] === true && at === headers.length - 1}
+                    />
+                  ))}
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        </ScrollRegion>
+      )}
+    </Card>
+  );
+}
+
+function Cell({ header, text, isError }: { header: string; text: string; isError: boolean }) {
+  const wraps = names.has(header) || header === 'errors';
+  return (
+    <td
+      className={cn(
+        placeOf(header),
+        wraps ? '[overflow-wrap:anywhere]' : 'whitespace-nowrap',
+        wraps && 'min-w-28',
+        header === 'certificate' && 'min-w-36',
+        header === 'prefix' && 'font-mono text-xs',
+        isError && 'text-bad',
+      )}
+    >
+      {names.has(header) ? <bdi>{text}</bdi> : text}
+    </td>
+  );
+}
+
+function placeOf(header: string): string {
+  return cn('py-1 pr-4 last:pr-0', figures.has(header) && 'text-right');
 }

@@ -1,21 +1,24 @@
 /** The keys of a cluster in folders, or those that a search finds, and the selected key. */
-import { KeyRound } from 'lucide-react';
-import { useState } from 'react';
+import { KeyRound, RotateCw } from 'lucide-react';
+import { useLayoutEffect, useRef, useState } from 'react';
 import { keyBytes } from '../../../../electron/contract/key-text.ts';
-import { useRouteQuery } from '../../../route/router.ts';
+import type { KeyEntry } from '../../../../electron/contract/kv.ts';
+import { parseRoute } from '../../../route/route.ts';
+import { moveTo, useRouteQuery } from '../../../route/router.ts';
 import { Busy } from '../../../ui/busy.tsx';
+import { Ago } from '../../../ui/figures.tsx';
+import { IconAction } from '../../../ui/icon-action.tsx';
+import { formatCount, plural } from '../../../words/format.ts';
 import { DeleteDialog, type DeleteTarget } from './delete-dialog.tsx';
 import { delimiters, folderOf, parentOf } from './folders.ts';
 import { KeyDetail } from './key-detail.tsx';
 import { KeyList, nameOf } from './key-list.tsx';
 import { KeysBar } from './keys-bar.tsx';
-import { KeysFoot } from './keys-foot.tsx';
 import { type Source, SourceNotices } from './no-majority.tsx';
-import { NothingSelected, Panes } from './panes.tsx';
+import { Foot, NothingSelected, Panes } from './panes.tsx';
 import { readAgain } from './read-again.ts';
 import { isLatest } from './reading.ts';
-import { type Selected, useKeySelection } from './use-key-selection.ts';
-import { isSearch, noSearch, type Search, useKeys } from './use-keys.ts';
+import { isSearch, type Keys, noSearch, type Search, useKeys } from './use-keys.ts';
 import { useSettled } from './use-settled.ts';
 import { WriteDialog, type WriteTarget } from './write-dialog.tsx';
 
@@ -117,4 +120,85 @@ function nothingText(prefix: string, search: Search): string {
   if (search.deleted) return 'No such deleted key is in the history. What was compacted is only in backups.';
   if (isSearch(search)) return 'No key matches.';
   return prefix === '' ? 'This cluster has no keys yet.' : 'No key starts with this.';
+}
+
+/** The number of keys, their revision, and when they were read. */
+function KeysFoot({ keys }: { keys: Keys }) {
+  const { read, entries, hasMore, isAsking } = keys;
+  if (read === null) return null;
+  const rows = formatCount(entries.length);
+  return (
+    <Foot>
+      <span data-testid="keys-count" className="whitespace-nowrap text-dim">
+        {keys.isSearch
+          ? `${rows} found${hasMore ? ` in the first ${plural(read.keys, 'key')}` : ''}`
+          : `${plural(read.keys, 'key')}${hasMore ? `, ${rows} rows loaded` : ''}`}
+      </span>
+      <span className="ml-auto truncate">
+        revision {formatCount(read.revision)}, <Ago at={read.atUnixMs} />
+      </span>
+      <IconAction label="Read again" needsEngine disabled={isAsking} onClick={readAgain}>
+        <RotateCw aria-hidden className="size-3.5" />
+      </IconAction>
+    </Foot>
+  );
+}
+
+/** A selected row: a key or a folder. */
+interface Selected {
+  readonly kind: KeyEntry['kind'];
+  readonly name: string;
+}
+
+interface KeySelection {
+  /** The typed prefix. */
+  readonly prefix: string;
+  readonly selected: Selected | null;
+}
+
+const [usual] = delimiters;
+
+/**
+ * The selected prefix and key. They start with those in the address. The address then follows the selection, so that
+ * links and reloads lead to the same place. Links to other keys change the selection.
+ */
+function useKeySelection(clusterId: string): [KeySelection, (selection: KeySelection) => void] {
+  const [selection, setSelection] = useState(() => placeOf(namedKey() ?? ''));
+  const { prefix, selected } = useSettled(selection, 300);
+  const key = selected?.kind === 'key' ? selected.name : folderOf(prefix, usual);
+  /** The key in the address when address and selection last agreed. */
+  const agreed = useRef(namedKey());
+  // A layout effect runs before the first paint. Otherwise it could undo a link that was clicked right after the screen
+  // appeared.
+  useLayoutEffect(() => {
+    const named = namedKey();
+    // null: the operator has gone to another screen.
+    if (named === null || named === key) return;
+    agreed.current = key;
+    moveTo({ screen: 'cluster', clusterId, tab: 'data', key });
+  }, [clusterId, key]);
+  useLayoutEffect(() => {
+    const follow = () => {
+      const named = namedKey();
+      if (named === null || named === agreed.current) return;
+      agreed.current = named;
+      setSelection(placeOf(named));
+    };
+    window.addEventListener('hashchange', follow);
+    return () => window.removeEventListener('hashchange', follow);
+  }, []);
+  return [selection, setSelection];
+}
+
+/** The key or folder in the address. "": none. null: the address is of another screen. */
+function namedKey(): string | null {
+  const route = parseRoute(location.hash);
+  return route.screen === 'cluster' && route.tab === 'data' ? (route.key ?? '') : null;
+}
+
+function placeOf(key: string): KeySelection {
+  return {
+    prefix: folderOf(key, usual),
+    selected: key === '' || key.endsWith(usual) ? null : { kind: 'key', name: key },
+  };
 }

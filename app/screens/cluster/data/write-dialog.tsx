@@ -1,18 +1,19 @@
 /** Creates or changes a key. It overwrites only the revision that the operator has seen. */
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
-import { type KeyValue, MAX_STORED_BYTES } from '../../../../electron/contract/kv.ts';
+import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { type KeyValue, MAX_STORED_BYTES, MAX_VALUE_BYTES } from '../../../../electron/contract/kv.ts';
 import { type ChangedCluster, ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { calls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { TextField } from '../../../ui/field.tsx';
+import { AreaField, TextField } from '../../../ui/field.tsx';
+import { Segmented } from '../../../ui/segmented.tsx';
 import { formatCount } from '../../../words/format.ts';
-import { base64OfDraft, draftOf } from './draft.ts';
+import { base64OfDraft, breaksJson, bytesOfDraft, convert, type Draft, draftOf } from './draft.ts';
 import { keyProblem } from './key-problem.ts';
 import { keyChange, readAgain } from './read-again.ts';
 import { latest } from './reading.ts';
-import { problemOf, ValueField } from './value-field.tsx';
 import { ValueView } from './value-view.tsx';
 
 export interface WriteTarget extends ChangedCluster {
@@ -87,5 +88,42 @@ export function WriteDialog(props: { target: WriteTarget; onClose: () => void; o
       )}
       <ValueField draft={value} seen={target.seen} onChange={setValue} />
     </ChangeDialog>
+  );
+}
+
+/** null: the value can be written. */
+function problemOf(draft: Draft): string | null {
+  const bytes = bytesOfDraft(draft);
+  if (bytes === null) return 'This is not valid base64.';
+  if (bytes.length <= MAX_VALUE_BYTES) return null;
+  return `The value has ${formatBytes(bytes.length)}. The limit is ${formatBytes(MAX_VALUE_BYTES)}.`;
+}
+
+/** The editor for a value. `seen`: the previous value. */
+function ValueField(props: { draft: Draft; seen: KeyValue | null; onChange: (draft: Draft) => void }) {
+  const { draft, seen, onChange } = props;
+  const bytes = bytesOfDraft(draft);
+  return (
+    <>
+      <AreaField
+        label="Value"
+        problem={problemOf(draft)}
+        value={draft.text}
+        onChange={(event) => onChange({ ...draft, text: event.target.value })}
+      />
+      <div className="flex items-center gap-3 text-xs text-dim">
+        <Segmented
+          label="Format of the value"
+          value={draft.form}
+          options={[
+            { value: 'text', label: 'Text' },
+            { value: 'base64', label: 'Base64' },
+          ]}
+          onChange={(form) => onChange(convert(draft, form))}
+        />
+        {bytes !== null && formatBytes(bytes.length)}
+        {breaksJson(seen, draft) && <span className="text-warn">The old value was JSON. This one is not.</span>}
+      </div>
+    </>
   );
 }

@@ -1,22 +1,23 @@
 /** The drills of a cluster: the one that runs, or the library with the editor; and the reports of earlier runs. */
 import { useQuery } from '@tanstack/react-query';
+import { Plus } from 'lucide-react';
 import { useEffect, useState } from 'react';
-import type { DrillReport } from '../../../../electron/contract/drills.ts';
+import { type DrillReport, type LibraryDrill, seedAfter } from '../../../../electron/contract/drills.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { changeDrafts, drafts, openNewDraft } from '../../../actions/drills/drafts.ts';
+import { allSeries, changeSeries, dismissEndedSeries, type Series } from '../../../actions/drills/series.ts';
 import { isRunning, useOperations } from '../../../live/operations.ts';
 import { calls } from '../../../state/calls.ts';
 import { useStore } from '../../../state/store.ts';
+import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
+import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { changeDrafts, drafts, openNewDraft } from '../../../actions/drills/drafts.ts';
 import { DrillDesk } from './drill-desk.tsx';
 import type { Seeds } from './drill-form.tsx';
-import { DrillLibrary } from './drill-library.tsx';
 import { DrillReports } from './drill-reports.tsx';
 import { DrillRunView } from './drill-run-view.tsx';
 import { ReportDialog } from './report-dialog.tsx';
-import { SeriesLine } from './series-line.tsx';
-import { allSeries, dismissEndedSeries } from '../../../actions/drills/series.ts';
 
 export function DrillsTab({ cluster }: { cluster: ClusterView }) {
   const { clusterId } = cluster;
@@ -86,6 +87,85 @@ export function DrillsTab({ cluster }: { cluster: ClusterView }) {
         onOpen={setReportId}
       />
       {reportId !== null && <ReportDialog operationId={reportId} onClose={() => setReportId(null)} onRepeat={repeat} />}
+    </div>
+  );
+}
+
+/** The drills to choose from: the operator's own first, then those that come with Synod. */
+function DrillLibrary(props: {
+  drills: readonly LibraryDrill[];
+  changed: readonly string[];
+  opened: string | undefined;
+}) {
+  const { drills, changed, opened } = props;
+  const onlyDrafts = changed
+    .filter((key) => !drills.some(({ name }) => name === key))
+    .map((name) => ({ name, about: 'Not saved' }));
+  const groups = {
+    Yours: [...drills.filter(({ isSaved }) => isSaved), ...onlyDrafts],
+    'From Synod': drills.filter(({ isSaved }) => !isSaved),
+  };
+  return (
+    <nav aria-label="Library of drills" className="grid content-start gap-3">
+      <Button data-testid="drill-new" onClick={() => openNewDraft()}>
+        <Plus aria-hidden className="size-4" /> New drill
+      </Button>
+      {Object.entries(groups)
+        .filter(([, some]) => some.length > 0)
+        .map(([title, some]) => (
+          <div key={title} className="min-w-0">
+            <h2 className="eyebrow mb-1 px-2">{title}</h2>
+            <ul className="grid grid-cols-[minmax(0,1fr)] gap-px">
+              {some.map(({ name, about }) => (
+                <li key={name}>
+                  <button
+                    type="button"
+                    title={about}
+                    aria-pressed={name === opened}
+                    className={cn(
+                      'flex w-full items-center gap-2 rounded-md px-2 py-1 text-left hover:bg-raise',
+                      name === opened && 'bg-accentwash font-medium',
+                    )}
+                    onClick={() => changeDrafts({ opened: name })}
+                  >
+                    <span className="min-w-0 flex-1 [overflow-wrap:anywhere]">{name}</span>
+                    {changed.includes(name) && (
+                      <span className="size-1.5 rounded-full bg-accent">
+                        <span className="sr-only">not saved</span>
+                      </span>
+                    )}
+                  </button>
+                </li>
+              ))}
+            </ul>
+          </div>
+        ))}
+    </nav>
+  );
+}
+
+/** How far a repetition over seeds has come. */
+function SeriesLine({ clusterId, series }: { clusterId: string; series: Series }) {
+  const { firstSeed, runs, passed, state } = series;
+  if (runs === 1) return null;
+  return (
+    <div className="mb-3 grid gap-2 border-b border-line pb-3" data-testid="drill-series">
+      <div className="flex min-h-7 items-center gap-3">
+        <output className="font-semibold">
+          {passed} of {runs} runs passed
+        </output>
+        <p className="mr-auto text-dim">
+          {state === 'ended'
+            ? `The first had seed ${firstSeed}.`
+            : `Now seed ${seedAfter(firstSeed, passed)}. ${state === 'last' ? 'No further run starts.' : 'Further runs start while this window is open.'}`}
+        </p>
+        {state === 'running' && (
+          <Button size="sm" onClick={() => changeSeries(clusterId, { state: 'last' })}>
+            End after this run
+          </Button>
+        )}
+      </div>
+      <FailureNote failure={series.refused} />
     </div>
   );
 }

@@ -2,15 +2,16 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { type GivenDrill, type Prediction, seedAfter } from '../../../../electron/contract/drills.ts';
+import { WhatIf } from '../../../actions/drills/what-if.tsx';
 import { calls, delayed } from '../../../state/calls.ts';
 import { Busy } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
+import { Dialog } from '../../../ui/dialog.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { Fold } from '../../../ui/fold.tsx';
 import { Expectations, Steps, Verdict } from './parts.tsx';
-import { WhatIfButton } from './what-if-button.tsx';
 
 /** Each prediction starts a program, so it waits longer than the check. */
 const TYPING_MS = 400;
@@ -111,5 +112,25 @@ function Writes({ figures: { seconds }, faults }: Prediction) {
         Writes in each of {seconds.length} seconds, at most {most}. Faults are shaded.
       </figcaption>
     </figure>
+  );
+}
+
+function WhatIfButton({ given }: { given: GivenDrill }) {
+  const [open, setOpen] = useState(false);
+  return (
+    <>
+      <Button needsEngine size="sm" className="justify-self-start" onClick={() => setOpen(true)}>
+        What if…
+      </Button>
+      <Dialog
+        open={open}
+        onClose={() => setOpen(false)}
+        size="xl"
+        title="What if"
+        description="The simulator tries this drill with other settings and layouts; no host is touched."
+      >
+        <WhatIf given={given} />
+      </Dialog>
+    </>
   );
 }

@@ -2,21 +2,24 @@
  * Shows the log as it is on the acceptors' disks, one lane per node, and which values are chosen. It works without a
  * quorum too: nodes that do not answer are shown as unknown.
  */
-import { useState } from 'react';
+import { memo, useState } from 'react';
+import { formatBallot } from '../../../../cluster-node/contract/ballot.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import type { AcceptorView } from '../../../../electron/contract/slots.ts';
+import type { AcceptorView, Judgement } from '../../../../electron/contract/slots.ts';
 import { moveTo } from '../../../route/router.ts';
 import { Busy } from '../../../ui/busy.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { Age } from '../../../ui/figures.tsx';
-import { LaneNames } from './lane-names.tsx';
-import { Legend } from './legend.tsx';
-import { LogScroller } from './log-scroller.tsx';
+import { Age, Unknown } from '../../../ui/figures.tsx';
+import { Swatch } from '../../../ui/swatch.tsx';
+import { formatCount } from '../../../words/format.ts';
 import { LogToolbar } from './log-toolbar.tsx';
+import { type MarkKind, markWords } from './mark.ts';
 import { logBegins, placesOf } from './positions.ts';
 import { SlotDetailCard } from './slot-detail.tsx';
 import { SlotLanes } from './slot-lanes.tsx';
+import { JudgementMark, judgementWords, SlotMark } from './slot-mark.tsx';
+import type { SlotView } from './slot-view.ts';
 import { useLog } from './use-log.ts';
 
 export function LogTab({ cluster, chosen }: { cluster: ClusterView; chosen: number | null }) {
@@ -91,6 +94,98 @@ function Notes({ acceptors }: { acceptors: readonly AcceptorView[] }) {
             </p>
           ),
       )}
+    </div>
+  );
+}
+
+/** The names of the lanes, with each acceptor's promised ballot. Each has the height of its lane. */
+const LaneNames = memo(function LaneNames({ acceptors }: { acceptors: readonly AcceptorView[] }) {
+  return (
+    <div className="pt-5">
+      <p className="flex h-5 items-center text-2xs text-faint">chosen</p>
+      {acceptors.map(({ nodeId, name, memberSlot, frontiers, heardAtUnixMs }) => (
+        <div key={nodeId} className="flex h-9 flex-col justify-center leading-tight">
+          <span className="flex items-center gap-2">
+            <Swatch memberSlot={memberSlot} />
+            <span className="name truncate">{name}</span>
+          </span>
+          {frontiers === null ? (
+            <Unknown at={heardAtUnixMs} className="self-start text-2xs" />
+          ) : (
+            <span className="pl-[18px] text-2xs whitespace-nowrap text-faint">
+              promised <span className="font-mono">{formatBallot(frontiers.promised)}</span>
+            </span>
+          )}
+        </div>
+      ))}
+    </div>
+  );
+});
+
+const marks = [
+  'applied',
+  'decided',
+  'accepted',
+  'noOp',
+  'stopEntry',
+  'hole',
+  'faulty',
+  'trimmed',
+  'unknown',
+] as const satisfies MarkKind[];
+const states = ['chosen', 'open', 'notChosen'] as const satisfies Judgement['state'][];
+
+/** Explains the marks. Shapes distinguish states; colours only identify nodes. */
+const Legend = memo(function Legend() {
+  return (
+    <ul className="flex flex-wrap gap-x-4 gap-y-1 text-xs text-dim" aria-label="Legend">
+      {states.map((state) => (
+        <li key={state} className="flex items-center gap-1.5">
+          <span className="flex w-3.5 justify-center">
+            <JudgementMark state={state} />
+          </span>
+          {judgementWords[state]}
+        </li>
+      ))}
+      {marks.map((kind) => (
+        <li key={kind} className="flex items-center gap-1.5">
+          <span className="flex w-3.5 justify-center">
+            <SlotMark kind={kind} colour="var(--color-dim)" />
+          </span>
+          {markWords[kind]}
+        </li>
+      ))}
+    </ul>
+  );
+});
+
+/** A scroll bar for the whole log. The hatched part has been removed from the log and is only in snapshots. */
+function LogScroller(props: {
+  view: SlotView;
+  newest: number;
+  /** The first slot that any node's log still has. */
+  begins: number;
+  onGo: (first: number) => void;
+}) {
+  const { view, newest, begins, onGo } = props;
+  const last = Math.max(1, newest - Math.floor(view.visible) + 3);
+  return (
+    <div className="relative mt-2 h-5">
+      <div aria-hidden className="absolute inset-x-0 top-1.5 h-2 overflow-hidden rounded-full bg-raise">
+        <div className="hatched h-full bg-panel" style={{ width: `${((begins - 1) / Math.max(1, newest)) * 100}%` }} />
+      </div>
+      <input
+        type="range"
+        aria-label="Position in the log"
+        aria-valuetext={`from slot ${formatCount(Math.floor(view.first))} of ${formatCount(newest)}`}
+        min={1}
+        max={last}
+        step={1}
+        value={Math.min(last, Math.floor(view.first))}
+        onChange={(event) => onGo(event.target.valueAsNumber)}
+        className="absolute inset-0 w-full cursor-grab appearance-none bg-transparent active:cursor-grabbing [&::-moz-range-thumb]:h-3.5 [&::-moz-range-thumb]:w-7 [&::-moz-range-thumb]:rounded-full [&::-moz-range-thumb]:border-0 [&::-moz-range-thumb]:bg-dim [&::-webkit-slider-thumb]:h-3.5 [&::-webkit-slider-thumb]:w-7 [&::-webkit-slider-thumb]:appearance-none [&::-webkit-slider-thumb]:rounded-full [&::-webkit-slider-thumb]:bg-dim"
+        data-testid="log-scroller"
+      />
     </div>
   );
 }

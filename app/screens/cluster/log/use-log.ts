@@ -1,10 +1,11 @@
 /** The visible part of a cluster's log, its rows, and the newest slot. */
-import { useCallback, useState } from 'react';
+import { skipToken, useQuery } from '@tanstack/react-query';
+import { useCallback, useEffect, useRef, useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import type { SlotRows } from '../../../../electron/contract/slots.ts';
-import { askedFor, SLOT_WIDTH_PX } from './slot-view.ts';
-import { type ShownSlots, useSlots } from './use-slots.ts';
-import { type MovingView, useView } from './use-view.ts';
+import { calls, delayed } from '../../../state/calls.ts';
+import { useLast } from '../../../ui/use-last.ts';
+import { askedFor, onLog, showing, SLOT_WIDTH_PX, type SlotView } from './slot-view.ts';
 
 interface ShownLog extends ShownSlots {
   readonly view: MovingView;
@@ -48,4 +49,69 @@ function useWidth(): readonly [number, ShownLog['measure']] {
     return () => observer.disconnect();
   }, []);
   return [widthPx, measure];
+}
+
+/** Waits before a request, so that quick scrolling requests only its final position. */
+const SETTLE_MS = 40;
+const AGAIN_MS = 2000;
+const AGAIN_AT_HEAD_MS = 600;
+
+interface ShownSlots {
+  /** The latest answer. It may still be for the previous range. */
+  readonly rows: SlotRows | null;
+  /** The failure of the latest request. null: it succeeded. */
+  readonly failure: Error | null;
+}
+
+/** Requests the visible rows of the log, repeatedly while they are shown. `fromSlot` null: the newest slots. */
+function useSlots(clusterId: string, fromSlot: number | null, count: number): ShownSlots {
+  const options = calls.slots.window.queryOptions({
+    input: count < 1 ? skipToken : { clusterId, fromSlot, count },
+    refetchInterval: fromSlot === null ? AGAIN_AT_HEAD_MS : AGAIN_MS,
+  });
+  const { data = null, error } = useQuery(delayed(SETTLE_MS, options));
+  return { rows: useLast(data), failure: error };
+}
+
+interface MovingView extends SlotView {
+  readonly follows: boolean;
+  readonly move: (bySlots: number) => void;
+  /** Makes `first` the leftmost slot. */
+  readonly goTo: (first: number) => void;
+  /** Scrolls so that the slot is visible. */
+  readonly show: (slot: number) => void;
+  readonly follow: (on: boolean) => void;
+}
+
+/**
+ * The position of the view: a fixed place in the log, or its growing end. `newest`: the highest slot with a value. When
+ * `chosen` changes, the view scrolls to it.
+ */
+function useView(visible: number, newest: number, chosen: number | null): MovingView {
+  /** null: follows the end of the log. */
+  const [place, setPlace] = useState<number | null>(chosen);
+  const first = onLog({ first: place ?? Number.POSITIVE_INFINITY, visible }, newest);
+  const now = useRef(first);
+  const shownFor = useRef<number | null>(null);
+  const isOpened = useRef(false);
+  useEffect(() => {
+    now.current = first;
+  }, [first]);
+  useEffect(() => {
+    if (visible === 0) return;
+    const isOpening = !isOpened.current;
+    isOpened.current = true;
+    if (chosen === null || shownFor.current === chosen) return;
+    shownFor.current = chosen;
+    setPlace(isOpening ? chosen - Math.floor(visible / 2) : showing({ first: now.current, visible }, chosen));
+  }, [chosen, visible]);
+  return {
+    first,
+    visible,
+    follows: place === null,
+    move: (bySlots) => setPlace((before) => onLog({ first: (before ?? now.current) + bySlots, visible }, newest)),
+    goTo: (slot) => setPlace(onLog({ first: slot, visible }, newest)),
+    show: (slot) => setPlace(showing({ first: now.current, visible }, slot)),
+    follow: (on) => setPlace(on ? null : now.current),
+  };
 }

@@ -1,11 +1,18 @@
+import { ChevronDown, Play } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { clientEndpointOf } from '../../../../cluster-node/contract/node-addresses.ts';
 import { type ClusterView, formatBallot, type NodeSample, type NodeView } from '../../../../electron/contract/model.ts';
+import { ask } from '../../../actions/requests.ts';
+import { fleet } from '../../../live/fleet.ts';
 import { knownOfNode } from '../../../live/last-known.ts';
 import { useNodeState, washOf } from '../../../live/node-state.ts';
+import { goTo } from '../../../route/router.ts';
 import { useSecond } from '../../../state/clock.ts';
+import { openTerminal } from '../../../terminal/open-terminals.ts';
+import { Button } from '../../../ui/button.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { Age, Figure } from '../../../ui/figures.tsx';
+import { Menu, MenuItem } from '../../../ui/menu.tsx';
 import { Prose } from '../../../ui/prose.tsx';
 import { etcdNames } from '../../../words/etcd-names.ts';
 import { formatCount, plural } from '../../../words/format.ts';
@@ -15,7 +22,6 @@ import { NodeName, NodeStateCell } from '../node-cells.tsx';
 import { nodeNameOf } from '../node-name.ts';
 import { isHeard } from '../topology/heard.ts';
 import { isDown } from '../topology/links.ts';
-import { NodeActions } from './node-actions.tsx';
 
 export const columns = [
   'node',
@@ -151,5 +157,62 @@ function Peers({ said, cluster }: { said: NodeSample; cluster: ClusterView }) {
       {!said.quorumConnected && ', no quorum'}
       {missing.length > 0 && <Note>not {missing.join(', ')}</Note>}
     </>
+  );
+}
+
+/** Actions on a node. Changes open a preview first, which also shows why an action would be refused. */
+function NodeActions({ node, clusterId }: { node: NodeView; clusterId: string }) {
+  const { nodeId, name, hostId } = node;
+  const stopped = node.condition === 'stopped' || node.service?.state === 'failed';
+  const item = (verb: string, onClick: () => void) => ({
+    needsEngine: true,
+    testId: `action-${verb}-${name}`,
+    onClick,
+  });
+  const request = (kind: 'nodeStart' | 'nodeStop' | 'nodeRestart' | 'nodeKill') => () =>
+    ask({ kind, clusterId, nodeId });
+  const start = request('nodeStart');
+  return (
+    <div className="flex justify-end gap-1.5">
+      {stopped && (
+        <Button needsEngine size="sm" data-testid={`action-start-${name}`} aria-label={`Start ${name}`} onClick={start}>
+          <Play aria-hidden className="size-3.5" /> Start
+        </Button>
+      )}
+      <Menu
+        trigger={
+          <Button size="sm" aria-label={`Actions on ${name}`} data-testid={`actions-${name}`}>
+            Actions <ChevronDown aria-hidden className="size-3.5 text-faint" />
+          </Button>
+        }
+      >
+        <MenuItem
+          {...item('failover', () => ask({ kind: 'failover', clusterId, target: nodeId }))}
+          disabled={node.condition !== 'follower'}
+        >
+          Make leader…
+        </MenuItem>
+        <MenuItem {...item('restart', request('nodeRestart'))}>Restart…</MenuItem>
+        {!stopped && <MenuItem {...item('stop', request('nodeStop'))}>Stop…</MenuItem>}
+        <MenuItem
+          onClick={() => goTo({ screen: 'cluster', clusterId, tab: 'journal', nodeId })}
+          testId={`action-journal-${name}`}
+        >
+          Show logs
+        </MenuItem>
+        <MenuItem
+          {...item('terminal', () =>
+            openTerminal({ hostId, host: fleet.get()?.hosts.find((each) => each.hostId === hostId)?.name ?? name }),
+          )}
+        >
+          Open terminal on host
+        </MenuItem>
+        {!stopped && (
+          <MenuItem {...item('kill', request('nodeKill'))} danger>
+            Kill with SIGKILL…
+          </MenuItem>
+        )}
+      </Menu>
+    </div>
   );
 }

@@ -9,7 +9,7 @@ import { KeyFigure, KeyFigureRow } from '../../../ui/key-figure.tsx';
 import { plural } from '../../../words/format.ts';
 import { hasNoMargin } from '../../../words/margin.ts';
 import { useBackups } from '../backups/use-backups.ts';
-import { RequestFigures } from '../clients/client-figures.tsx';
+import { RequestFigures } from '../clients/clients-tab.tsx';
 
 interface FigureProps {
   readonly cluster: ClusterView;

@@ -1,12 +1,22 @@
-import { type ReactNode, useState } from 'react';
+import { type ChangeEvent, type ReactNode, useState } from 'react';
+import { webhookFormats } from '../../../../cluster-node/contract/alert-settings.ts';
 import { alertAfterBounds } from '../../../../cluster-node/contract/alerts.ts';
-import type { AlertsView } from '../../../../electron/contract/alert-view.ts';
-import { type AlertChange, consoleUrlSchema, silenceBounds } from '../../../../electron/contract/alerts.ts';
+import { type AlertsView, formatLabels, receiverKinds } from '../../../../electron/contract/alert-view.ts';
+import {
+  type AlertChange,
+  consoleUrlSchema,
+  type NewReceiver,
+  newReceiverSchema,
+  silenceBounds,
+  SMTP_FORMS,
+} from '../../../../electron/contract/alerts.ts';
+import { EXCEPTION_FORMS, exceptionsIn, newProxySchema } from '../../../../electron/contract/proxy.ts';
 import { readDuration } from '../../../../electron/contract/quantities.ts';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import type { ClusterDialogProps } from '../../../actions/requests.ts';
 import { calls } from '../../../state/calls.ts';
-import { SelectField, TextField } from '../../../ui/field.tsx';
+import { AreaField, SelectField, TextField } from '../../../ui/field.tsx';
+import { Segmented } from '../../../ui/segmented.tsx';
 
 /** `change` null: an input is missing or wrong. */
 export function AlertChangeDialog(
@@ -81,6 +91,142 @@ export function AlertSettingsDialog({ alerts, ...props }: ClusterDialogProps & {
         value={url}
         onChange={(event) => setUrl(event.target.value)}
       />
+    </AlertChangeDialog>
+  );
+}
+
+type Kind = NewReceiver['kind'];
+
+export const kindLabels: Readonly<Record<Kind, string>> = {
+  alertmanager: 'Alertmanager',
+  webhook: 'Webhook',
+  mail: 'Mail',
+  heartbeat: 'Heartbeat',
+};
+
+const meanings: Readonly<Record<Kind, string>> = {
+  alertmanager: 'The nodes send to its API v2, and repeat an alert while it fires.',
+  webhook: 'The nodes post to a chat tool, or to anything that reads what Alertmanager posts.',
+  mail: 'The nodes send one mail when a problem has begun, and one when it is over.',
+  heartbeat: 'A node calls it once a minute while clients are served, so that a dead site is noticed by its silence.',
+};
+
+const formats = [
+  { value: '', label: 'By its address' },
+  ...webhookFormats.map((value) => ({ value, label: formatLabels[value] })),
+];
+
+const empty = { name: '', url: '', token: '', header: '', to: '', smtp: '', from: '', user: '', password: '', ca: '' };
+
+export function AddReceiverDialog(props: ClusterDialogProps) {
+  const [kind, setKind] = useState<Kind>('alertmanager');
+  const [typed, setTyped] = useState(empty);
+  const [format, setFormat] = useState('');
+  const given = Object.entries(typed).map(([name, text]) => [
+    name,
+    (name === 'password' ? text : text.trim()) || undefined,
+  ]);
+  const parsed = newReceiverSchema.safeParse({
+    ...Object.fromEntries(given),
+    kind,
+    to: [typed.to],
+    ...(kind === 'webhook' && format && { format }),
+  });
+  const field = (name: keyof typeof empty) => ({
+    value: typed[name],
+    problem: typed[name] === '' ? null : parsed.error?.issues.find(({ path }) => path[0] === name)?.message,
+    onChange: ({ target }: ChangeEvent<HTMLInputElement | HTMLTextAreaElement>) =>
+      setTyped({ ...typed, [name]: target.value }),
+  });
+  return (
+    <AlertChangeDialog
+      {...props}
+      title={`Add a receiver to ${props.cluster.name}`}
+      verb="Add"
+      change={parsed.success ? { kind: 'add', receiver: parsed.data } : null}
+    >
+      <div>
+        <Segmented
+          label="Kind"
+          value={kind}
+          options={receiverKinds.map((value) => ({ value, label: kindLabels[value] }))}
+          onChange={setKind}
+        />
+      </div>
+      <p>{meanings[kind]}</p>
+      {kind === 'mail' ? (
+        <div className="grid grid-cols-2 gap-3">
+          <TextField label="To" hint="separated by commas or semicolons" {...field('to')} />
+          <TextField label="From" hint="empty: the first recipient" {...field('from')} />
+          <TextField label="Mail server" hint={SMTP_FORMS} className="col-span-2" {...field('smtp')} />
+          <TextField label="User" hint="empty: no login" {...field('user')} />
+          <TextField label="Password" type="password" {...field('password')} />
+        </div>
+      ) : (
+        <div className="grid grid-cols-2 gap-3">
+          <TextField
+            label="URL"
+            hint="It may hold a token, so only its host is shown afterwards."
+            className="col-span-2"
+            {...field('url')}
+          />
+          <TextField label="Token" type="password" hint="empty: none" {...field('token')} />
+          <TextField label="Header for the token" hint="empty: it is a bearer token" {...field('header')} />
+        </div>
+      )}
+      {kind === 'webhook' && (
+        <SelectField
+          label="Format"
+          options={formats}
+          value={format}
+          onChange={({ target }) => setFormat(target.value)}
+        />
+      )}
+      <TextField label="Name" placeholder={kind} {...field('name')} />
+      <AreaField label="Own CA" hint="PEM. Empty: the public ones." style={{ height: 56 }} {...field('ca')} />
+    </AlertChangeDialog>
+  );
+}
+
+export function ProxyDialog(props: ClusterDialogProps) {
+  const { proxy: present, name } = props.cluster;
+  const { url = '', user = '', except = [] } = present ?? {};
+  const [typed, setTyped] = useState({ url, user, except: except.join(', '), password: '' });
+  const parsed = newProxySchema.safeParse({
+    url: typed.url,
+    except: exceptionsIn(typed.except),
+    user: typed.user.trim() || undefined,
+    password: typed.password || undefined,
+  });
+  const field = (key: keyof typeof typed) => ({
+    value: typed[key],
+    problem: typed[key] === '' ? null : parsed.error?.issues.find(({ path }) => path[0] === key)?.message,
+    onChange: ({ target }: ChangeEvent<HTMLInputElement>) => setTyped({ ...typed, [key]: target.value }),
+  });
+  const proxy = present && typed.url.trim() === '' ? null : parsed.data;
+  const keepsPassword = user !== '' && typed.url === url && typed.user === user;
+  return (
+    <AlertChangeDialog
+      {...props}
+      title={`Proxy of ${name}`}
+      verb={proxy === null ? 'Remove' : 'Change'}
+      change={proxy === undefined ? null : { kind: 'proxy', proxy }}
+    >
+      <p>
+        The nodes reach webhooks, Alertmanager, heartbeats and S3 through it. Mail and traffic between nodes never take
+        it.
+      </p>
+      <TextField label="URL" hint="http://HOST:PORT; empty: no proxy" {...field('url')} />
+      <TextField label="Except for" hint={EXCEPTION_FORMS} {...field('except')} />
+      <div className="grid grid-cols-2 gap-3">
+        <TextField label="User" hint="empty: no login" {...field('user')} />
+        <TextField
+          label="Password"
+          type="password"
+          hint={keepsPassword ? 'empty: as it is' : 'kept as a secret'}
+          {...field('password')}
+        />
+      </div>
     </AlertChangeDialog>
   );
 }

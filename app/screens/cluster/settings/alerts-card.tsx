@@ -12,8 +12,13 @@ import { Card } from '../../../ui/card.tsx';
 import { FindingIcon } from '../../../ui/condition.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { formatDateTime } from '../../../words/format.ts';
-import { AddReceiverDialog, kindLabels } from './add-receiver-dialog.tsx';
-import { AlertChangeDialog, AlertSettingsDialog, SilenceDialog } from './alert-dialogs.tsx';
+import {
+  AddReceiverDialog,
+  AlertChangeDialog,
+  AlertSettingsDialog,
+  kindLabels,
+  SilenceDialog,
+} from './alert-dialogs.tsx';
 
 type Asked =
   | { readonly dialog: 'add' | 'silence' | 'settings' }

@@ -7,7 +7,7 @@ import { ask, openClusterDialog } from '../../../actions/requests.ts';
 import { NotApplied } from '../../../actions/rollout/apply.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { WorkRow } from '../../../ui/work-row.tsx';
-import { ProxyDialog } from './proxy-dialog.tsx';
+import { ProxyDialog } from './alert-dialogs.tsx';
 
 const NO_WAY_BACK = 'Large writes were made, so there is no way back to a release without them.';
 

@@ -4,8 +4,7 @@ import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { openClusterButton } from '../../../actions/requests.ts';
 import { applyPlan, PLAN_THE_REST, planPreview } from '../../../actions/rollout/apply.tsx';
 import { useHosts } from '../../../live/fleet.ts';
-import { ClusterFormView } from './cluster-form-view.tsx';
-import { useClusterForm } from './use-cluster-form.ts';
+import { ClusterFormView, useClusterForm } from './cluster-form-view.tsx';
 
 /** `chosen`: the hosts that are selected at first. */
 export function CreateClusterDialog({ chosen, onClose }: { chosen: readonly string[]; onClose: () => void }) {

@@ -12,8 +12,7 @@ import { useHosts } from '../../../live/fleet.ts';
 import { calls } from '../../../state/calls.ts';
 import { CheckField } from '../../../ui/check-field.tsx';
 import { Dialog } from '../../../ui/dialog.tsx';
-import { ClusterFormView } from './cluster-form-view.tsx';
-import { useClusterForm } from './use-cluster-form.ts';
+import { ClusterFormView, useClusterForm } from './cluster-form-view.tsx';
 
 export function RestoreDialog({ onClose }: { onClose: () => void }) {
   const [hasFile, setHasFile] = useState(false);

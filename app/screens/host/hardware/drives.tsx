@@ -1,9 +1,18 @@
 /** The drives with their SMART data, compared with the first values that were seen. */
-import type { HostHealth } from '../../../../electron/contract/host-health.ts';
+import { useState } from 'react';
+import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import type { DriveHealth, HostHealth } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
-import { Age } from '../../../ui/figures.tsx';
-import { AcceptDrives } from './accept-drives.tsx';
-import { DriveView } from './drive-view.tsx';
+import { ChangeDialog } from '../../../actions/change-dialog.tsx';
+import { calls } from '../../../state/calls.ts';
+import { Button } from '../../../ui/button.tsx';
+import { FindingIcon } from '../../../ui/condition.tsx';
+import { Age, Unknown } from '../../../ui/figures.tsx';
+import { Fold } from '../../../ui/fold.tsx';
+import { ScrollRegion } from '../../../ui/scroll-region.tsx';
+import { Sentences } from '../../../ui/sentences.tsx';
+import { TableHead } from '../../../ui/table-head.tsx';
+import { formatCount, formatDate, plural } from '../../../words/format.ts';
 import { SectionCard } from './section-card.tsx';
 
 const severity = { bad: 0, warn: 1, unknown: 2, ok: 3 } as const;
@@ -39,5 +48,135 @@ export function Drives(props: { host: HostView; details: HostHealth; onAccepted:
         ))}
       </ul>
     </SectionCard>
+  );
+}
+
+/** Accepts the drives' current SMART values as the new baseline for changes. */
+function AcceptDrives(props: { host: HostView; isOffered: boolean; onAccepted: () => void }) {
+  const { host, isOffered, onAccepted } = props;
+  const [open, setOpen] = useState(false);
+  return (
+    <>
+      {isOffered && (
+        <Button size="sm" onClick={() => setOpen(true)}>
+          Accept these changes…
+        </Button>
+      )}
+      {open && (
+        <ChangeDialog
+          onClose={() => setOpen(false)}
+          size="sm"
+          title={`Accept the current values of the drives of ${host.name}?`}
+          verb="Accept"
+          testId="accept-drives"
+          order={{ hostId: host.hostId }}
+          run={(order) => calls.health.acceptDrives.call(order).finally(onAccepted)}
+          onDone={({ warnings = [] }) => setOpen(warnings.length > 0)}
+          renderResult={({ warnings = [] }) => <Sentences tone="warning" items={warnings} />}
+        >
+          <p>
+            From now on, changes are shown relative to today's values. The earlier baseline is deleted. Existing defects
+            remain listed as findings. The nodes on this host do the same and forget drives that are gone, so their
+            alerts about these changes end.
+          </p>
+        </ChangeDialog>
+      )}
+    </>
+  );
+}
+
+function DriveView({ drive }: { drive: DriveHealth }) {
+  const { device, type, model, serial, level, changes, attributes } = drive;
+  return (
+    <li className="border-t border-line py-2.5 first:border-t-0 first:pt-0" data-testid={`drive-${device}`}>
+      <div className="flex gap-2">
+        <FindingIcon level={level} className="mt-0.5" />
+        <div className="min-w-0 flex-1">
+          <p className="flex flex-wrap items-baseline gap-x-2.5">
+            <b className="font-semibold">{device}</b>
+            {type.includes(',') && <span className="font-mono text-xs text-dim">{type}</span>}
+            <span>{model}</span>
+            {serial !== null && <span className="font-mono text-2xs text-faint">{serial}</span>}
+          </p>
+          {drive.unknown !== null ? (
+            <p className="text-dim">
+              <Unknown /> {drive.unknown}
+            </p>
+          ) : (
+            <p className="text-dim">{[ownVerdict(drive.passed), ...bodyOf(drive)].join(' · ')}</p>
+          )}
+          {changes.length > 0 && (
+            <ul className="mt-1.5 grid gap-1.5" aria-label={`Changes of ${device}`}>
+              {changes.map((change) => (
+                <li key={change.key} className="flex gap-2">
+                  <FindingIcon level={change.level} className="mt-0.5 size-3.5" />
+                  <span>
+                    <b className="font-medium">{change.name}</b> {formatCount(change.was)} → {formatCount(change.now)}{' '}
+                    <span className="text-faint">since {formatDate(change.sinceUnixMs)}</span>
+                    <span className="block text-dim">{change.meaning}</span>
+                  </span>
+                </li>
+              ))}
+            </ul>
+          )}
+          {attributes.length > 0 && (
+            <Fold title={plural(attributes.length, 'SMART attribute')} startsOpen={level === 'bad'}>
+              <SmartAttributes drive={drive} />
+            </Fold>
+          )}
+        </div>
+      </div>
+    </li>
+  );
+}
+
+function ownVerdict(passed: boolean | null): string {
+  if (passed === null) return 'no self-assessment';
+  return passed ? 'self-assessment: passed' : 'self-assessment: failing';
+}
+
+function bodyOf({ capacityBytes, powerOnHours, celsius }: DriveHealth): string[] {
+  return [
+    capacityBytes === null ? null : formatBytes(capacityBytes),
+    powerOnHours === null ? null : `powered on for ${inYears(powerOnHours)}`,
+    celsius === null ? null : `${celsius} °C`,
+  ].filter((part) => part !== null);
+}
+
+function inYears(hours: number): string {
+  const years = hours / 8766;
+  return years < 1 ? `${Math.round(hours / 24)} days` : `${years.toFixed(1)} years`;
+}
+
+/** All SMART attributes, compared with their values when this console first saw the drive. */
+function SmartAttributes({ drive }: { drive: DriveHealth }) {
+  const { attributes, baseline, device } = drive;
+  const first = baseline === null ? 'first seen' : formatDate(baseline.atUnixMs);
+  return (
+    <ScrollRegion label={`SMART attributes of ${device}`} className="max-h-80 overflow-auto">
+      <table className="border-collapse text-left text-xs whitespace-nowrap">
+        <TableHead
+          columns={['attribute', 'now', first, 'normalised', 'threshold']}
+          className="pr-6 not-first:text-right"
+        />
+        <tbody>
+          {attributes.map(({ key, name, value, normalised, threshold }) => {
+            const was = baseline?.values[key];
+            const differs = was !== undefined && was !== value;
+            return (
+              <tr key={key} className="border-t border-line">
+                <th scope="row" className="py-1 pr-6 font-normal">
+                  {name}
+                </th>
+                <td className={`pr-6 text-right ${differs ? 'font-semibold' : ''}`}>{formatCount(value)}</td>
+                <td className="pr-6 text-right text-dim">{was === undefined ? '–' : formatCount(was)}</td>
+                <td className="pr-6 text-right text-dim">{normalised ?? '–'}</td>
+                <td className="pr-6 text-right text-dim">{threshold || '–'}</td>
+              </tr>
+            );
+          })}
+        </tbody>
+      </table>
+    </ScrollRegion>
   );
 }

@@ -1,14 +1,17 @@
 /**
  * The state of a host's hardware. Anything that cannot be read is shown as unknown with the reason, never as healthy.
  */
-import type { HostHealth } from '../../../../electron/contract/host-health.ts';
+import type { Hardware } from '../../../../cluster-node/contract/hardware.ts';
+import { formatPercent } from '../../../../cluster-node/contract/wording.ts';
+import { describeWatch, type HostHealth } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { isUnsampled } from '../../../live/last-known.ts';
+import { Card } from '../../../ui/card.tsx';
+import { FindingIcon } from '../../../ui/condition.tsx';
+import { Fold } from '../../../ui/fold.tsx';
+import { formatCount } from '../../../words/format.ts';
 import { Drives } from './drives.tsx';
-import { MemoryErrors } from './memory-errors.tsx';
-import { NodeWatches } from './node-watches.tsx';
-import { Raids } from './raids.tsx';
-import { Temperatures } from './temperatures.tsx';
+import { SectionCard } from './section-card.tsx';
 
 /** `details` null: not loaded. `onAccepted`: called when `details` must be loaded again. */
 export function HardwareTab(props: { host: HostView; details: HostHealth | null; onAccepted: () => void }) {
@@ -29,5 +32,130 @@ export function HardwareTab(props: { host: HostView; details: HostHealth | null;
         </div>
       </div>
     </>
+  );
+}
+
+/** Errors that the memory controllers have counted (EDAC) since the host was started. */
+function MemoryErrors({ section, at }: { section: Hardware['memory'] | null; at: number | null }) {
+  return (
+    <SectionCard title="Memory errors since boot" section={section} at={at} none="No memory controller counts errors.">
+      <ul className="grid gap-2">
+        {section?.found.map(({ name, corrected, uncorrected, modules }) => (
+          <li key={name} className="flex gap-2">
+            <FindingIcon level={uncorrected > 0 ? 'bad' : corrected > 0 ? 'warn' : 'ok'} className="mt-0.5" />
+            <span className="min-w-0">
+              <b className="font-semibold">{name}</b>{' '}
+              {corrected + uncorrected === 0 ? 'no errors' : inWords({ corrected, uncorrected })}
+              {modules.map((module) => (
+                <span key={module.label} className="block text-dim">
+                  module {module.label}: {inWords(module)}
+                </span>
+              ))}
+            </span>
+          </li>
+        ))}
+      </ul>
+    </SectionCard>
+  );
+}
+
+function inWords({ corrected, uncorrected }: { corrected: number; uncorrected: number }): string {
+  return `${formatCount(corrected)} corrected, ${formatCount(uncorrected)} uncorrected`;
+}
+
+/** What the host's nodes read by themselves, and so can report while no console runs. */
+function NodeWatches({ details: { watches } }: { details: HostHealth }) {
+  if (!watches?.length) return null;
+  return (
+    <Card title="While no console runs">
+      <ul className="grid gap-2.5" data-testid="node-watches">
+        {watches.map((watch) => (
+          <li key={watch.nodeId} className="grid gap-1.5">
+            <p>{describeWatch(watch)}</p>
+            {watch.report?.findings.map(({ level, subject, text }) => (
+              <p key={subject} className="flex gap-2">
+                <FindingIcon level={level} className="mt-0.5" />
+                <span className="min-w-0 text-dim">
+                  {subject}: {text}
+                </span>
+              </p>
+            ))}
+          </li>
+        ))}
+      </ul>
+    </Card>
+  );
+}
+
+type Raid = Hardware['raids']['found'][number];
+
+function Raids({ section, at }: { section: Hardware['raids'] | null; at: number | null }) {
+  return (
+    <SectionCard title="Software arrays (md)" section={section} at={at} none="This host has no software arrays.">
+      <ul className="grid gap-2">
+        {section?.found.map((raid) => (
+          <li key={raid.name} className="flex gap-2">
+            <FindingIcon level={levelOf(raid)} className="mt-0.5" />
+            <span>
+              <b className="font-semibold">{raid.name}</b> {raid.level ?? ''} {stateOf(raid)}
+            </span>
+          </li>
+        ))}
+      </ul>
+    </SectionCard>
+  );
+}
+
+function levelOf({ isActive, disks, working, action }: Raid): 'ok' | 'warn' | 'bad' {
+  if (!isActive) return 'bad';
+  if (disks === null || working === null || working >= disks) return 'ok';
+  return action === null ? 'bad' : 'warn';
+}
+
+function stateOf({ isActive, disks, working, action, progressRatio }: Raid): string {
+  if (!isActive) return 'is not active';
+  const counted = disks === null || working === null ? 'active' : `${working} of ${disks} disks work`;
+  const done = progressRatio === null ? '' : `, ${formatPercent(progressRatio)} done`;
+  return action === null ? counted : `${counted}; ${action}${done}`;
+}
+
+type Sensor = Hardware['temperatures']['found'][number];
+
+/** A machine can have a sensor for each core, so only the hottest are shown at first. */
+const SHOWN = 8;
+
+function Temperatures({ section, at }: { section: Hardware['temperatures'] | null; at: number | null }) {
+  const sensors = [...(section?.found ?? [])].sort((a, b) => b.celsius - a.celsius);
+  const others = sensors.slice(SHOWN);
+  return (
+    <SectionCard title="Temperatures" section={section} at={at} none="This host has no temperature sensors.">
+      <SensorList sensors={sensors.slice(0, SHOWN)} />
+      {others.length > 0 && (
+        <Fold title={`${others.length} cooler sensors`}>
+          <SensorList sensors={others} />
+        </Fold>
+      )}
+    </SectionCard>
+  );
+}
+
+function SensorList({ sensors }: { sensors: readonly Sensor[] }) {
+  return (
+    <dl className="grid grid-cols-[minmax(0,1fr)_auto_auto] gap-x-4 gap-y-1">
+      {sensors.map(({ sensor, celsius, criticalCelsius }) => {
+        const hot = criticalCelsius !== null && celsius >= criticalCelsius - 10;
+        return (
+          <div key={sensor} className="contents">
+            <dt className="truncate text-dim">{sensor}</dt>
+            <dd className={hot ? 'text-right font-medium text-warn' : 'text-right'}>
+              {Math.round(celsius)} °C{hot && ' ↑'}
+            </dd>
+            <dd className="text-right text-faint">
+              {criticalCelsius !== null && `critical at ${Math.round(criticalCelsius)} °C`}
+            </dd>
+          </div>
+        );
+      })}
+    </dl>
   );
 }

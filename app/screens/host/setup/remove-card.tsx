@@ -1,8 +1,14 @@
 import { useState } from 'react';
-import type { HostView } from '../../../../electron/contract/model.ts';
+import type { ClusterView, HostView } from '../../../../electron/contract/model.ts';
+import { ChangeDialog } from '../../../actions/change-dialog.tsx';
+import { MembersDialog } from '../../../actions/members/members-dialog.tsx';
+import { fleet } from '../../../live/fleet.ts';
+import { goTo } from '../../../route/router.ts';
+import { calls } from '../../../state/calls.ts';
+import { useStore } from '../../../state/store.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
-import { RemoveDialog } from './remove-dialog.tsx';
+import { Sentences } from '../../../ui/sentences.tsx';
 
 export function RemoveCard({ host }: { host: HostView }) {
   const [isOpen, setOpen] = useState(false);
@@ -23,4 +29,114 @@ export function RemoveCard({ host }: { host: HostView }) {
       {isOpen && <RemoveDialog host={host} onClose={() => setOpen(false)} />}
     </Card>
   );
+}
+
+/**
+ * Removes a host from the fleet. A node that its cluster still uses must be replaced or removed first; buttons here
+ * start that. If the host is lost, files that are still on it are ignored.
+ */
+function RemoveDialog({ host, onClose }: { host: HostView; onClose: () => void }) {
+  const [asked, setAsked] = useState<{ kind: 'replace' | 'remove'; node: Carried } | null>(null);
+  const carried = carriedBy(host.hostId, useStore(fleet, (value) => value?.clusters) ?? []);
+  const counted = carried.filter((node) => !node.isGivenUp);
+  const isReached = host.reachability.state === 'reachable';
+  const isGone = carried.length > 0 && counted.length === 0 && !isReached;
+  if (asked !== null) {
+    const { kind, node } = asked;
+    return <MembersDialog cluster={node.cluster} kind={kind} nodeId={node.nodeId} onClose={() => setAsked(null)} />;
+  }
+  return (
+    <ChangeDialog
+      onClose={onClose}
+      title={`Remove ${host.name} from the fleet`}
+      description={`${host.user}@${host.address}, port ${host.port}`}
+      verb={isGone ? 'Remove the lost host' : 'Remove from the fleet'}
+      look="danger"
+      testId="host-remove-run"
+      confirm={isGone && { name: host.name, that: 'its files are never cleaned up' }}
+      order={carried.length === 0 || isGone ? { hostId: host.hostId, isGone } : null}
+      run={(order, { confirmName }) =>
+        calls.hosts.remove.call({ ...order, confirmName: confirmName || null }).then(() => goTo({ screen: 'fleet' }))
+      }
+    >
+      <div className="grid gap-3" data-testid="host-removal">
+        {carried.length === 0 && (
+          <p>This console deletes the host's login and history. Nothing is changed on the host.</p>
+        )}
+        {counted.map((node) => (
+          <CountedNode key={node.nodeId} node={node} onAsk={(kind) => setAsked({ kind, node })} />
+        ))}
+        {counted.length === 0 && carried.length > 0 && (
+          <Sentences items={carried.map((node) => sayGivenUp(node, { host: host.name, isReached }))} tone="warning" />
+        )}
+        {isReached &&
+          carried
+            .filter(({ isGivenUp, cluster }) => isGivenUp && cluster.lifecycle !== 'destroying')
+            .map((node) => (
+              <Button
+                key={node.nodeId}
+                needsEngine
+                className="justify-self-start"
+                onClick={() => setAsked({ kind: 'remove', node })}
+              >
+                Delete the files of {node.name}…
+              </Button>
+            ))}
+      </div>
+    </ChangeDialog>
+  );
+}
+
+/** A node that its cluster still uses. It can be replaced, if there is another host, or removed. */
+function CountedNode({ node, onAsk }: { node: Carried; onAsk: (kind: 'replace' | 'remove') => void }) {
+  const { cluster, name } = node;
+  const isOnly = cluster.nodes.length === 1;
+  return (
+    <section className="grid gap-2 rounded-lg border border-line bg-bg px-3 py-2.5">
+      <p>
+        {isOnly
+          ? `${name}, the only node of ${cluster.name}, is on this host. Add another node to the cluster first, or destroy the cluster.`
+          : `${cluster.name} uses ${name} on this host. Replace or remove the node first. That also works if this host never answers again.`}
+      </p>
+      <div className="flex gap-2">
+        <Button needsEngine data-testid="host-replace-node" onClick={() => onAsk('replace')}>
+          Replace {name}…
+        </Button>
+        {!isOnly && (
+          <Button needsEngine onClick={() => onAsk('remove')}>
+            Remove {name}…
+          </Button>
+        )}
+      </div>
+    </section>
+  );
+}
+
+function sayGivenUp({ cluster, name }: Carried, { host, isReached }: { host: string; isReached: boolean }): string {
+  const still = `${cluster.name} has removed ${name}, and ${host} still has its files and data.`;
+  if (isReached && cluster.lifecycle === 'destroying')
+    return `${still} Destroy ${cluster.name} again on its screen. That cleans up ${host}.`;
+  return isReached
+    ? `${still} The host answers, so delete them first.`
+    : `${still} If ${host} is lost, you can remove it anyway. If it comes back, clean it up by hand.`;
+}
+
+interface Carried {
+  readonly cluster: ClusterView;
+  readonly nodeId: string;
+  readonly name: string;
+  /** The cluster has removed the node, but its files are still on the host. */
+  readonly isGivenUp: boolean;
+}
+
+/** The nodes on a host. They can prevent its removal from the fleet. */
+function carriedBy(hostId: string, clusters: readonly ClusterView[]): Carried[] {
+  return clusters.flatMap((cluster) => {
+    const isDestroyed = cluster.lifecycle === 'destroying';
+    const nodes = cluster.nodes.map((node) => ({ ...node, isGivenUp: isDestroyed }));
+    const leaving = cluster.leaving.map((node) => ({ ...node, isGivenUp: true }));
+    return [...nodes, ...leaving]
+      .filter((node) => node.hostId === hostId)
+      .map(({ nodeId, name, isGivenUp }) => ({ cluster, nodeId, name, isGivenUp }));
+  });
 }

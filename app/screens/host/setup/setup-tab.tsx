@@ -1,9 +1,18 @@
 /** The setup of a host: check, system, connection, labels, and removal from the fleet. */
+import { useMutation } from '@tanstack/react-query';
+import { useState } from 'react';
+import { networkFields, networkTexts } from '../../../../electron/contract/host-network.ts';
+import { labelKeysOf, readLabels, showLabels } from '../../../../electron/contract/labels.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
+import { LabelsField } from '../../../actions/hosts/labels-field.tsx';
+import { transports } from '../../../actions/hosts/way-fields.tsx';
+import { calls } from '../../../state/calls.ts';
+import { Button } from '../../../ui/button.tsx';
+import { Card } from '../../../ui/card.tsx';
+import { FailureNote } from '../../../ui/failure-note.tsx';
+import { LoginDialog } from './change-dialog.tsx';
 import { CheckCard } from './check-card.tsx';
 import { Facts } from './facts.tsx';
-import { LabelsCard } from './labels-card.tsx';
-import { LoginCard } from './login-card.tsx';
 import { RemoveCard } from './remove-card.tsx';
 
 export function SetupTab({ host }: { host: HostView }) {
@@ -20,4 +29,75 @@ export function SetupTab({ host }: { host: HostView }) {
       </div>
     </div>
   );
+}
+
+/** A host's rack, site and other labels. */
+function LabelsCard({ host }: { host: HostView }) {
+  const [typed, setTyped] = useState<string | null>(null);
+  const save = useMutation(calls.hosts.label.mutationOptions());
+  const present = showLabels(host).join(' ');
+  const labels = readLabels(typed ?? present);
+  const isChanged = typeof labels !== 'string' && showLabels({ labels }).join(' ') !== present;
+  return (
+    <Card title="Rack and site" testId="host-labels">
+      <form
+        className="grid gap-3"
+        onSubmit={(event) => {
+          event.preventDefault();
+          const none = Object.fromEntries(labelKeysOf([host]).map((key) => [key, null]));
+          if (isChanged) save.mutate({ hostId: host.hostId, labels: { ...none, ...labels } });
+        }}
+      >
+        <LabelsField text={typed ?? present} onChange={setTyped} />
+        <FailureNote failure={save.error} />
+        <Button needsEngine type="submit" className="justify-self-start" disabled={!isChanged || save.isPending}>
+          Save labels
+        </Button>
+      </form>
+    </Card>
+  );
+}
+
+/** A host's name, address and login, with a button to change them. */
+function LoginCard({ host }: { host: HostView }) {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <Card title="Connection" testId="host-way">
+      <div className="grid gap-3">
+        <dl className="grid grid-cols-[minmax(100px,auto)_1fr] gap-y-1">
+          {linesOf(host).map(([term, value]) => (
+            <div key={term} className="contents">
+              <dt className="pr-3 text-faint">{term}</dt>
+              <dd className="[overflow-wrap:anywhere]">{value}</dd>
+            </div>
+          ))}
+        </dl>
+        <Button needsEngine className="justify-self-start" data-testid="host-change" onClick={() => setOpen(true)}>
+          Change…
+        </Button>
+      </div>
+      {isOpen && <LoginDialog host={host} onClose={() => setOpen(false)} />}
+    </Card>
+  );
+}
+
+function linesOf(host: HostView): readonly (readonly [string, string])[] {
+  const { name, address, port, user, auth, via, transport } = host;
+  const logins = {
+    default: "SSH agent, then the user's default keys",
+    agent: 'SSH agent',
+    key: '',
+    password: 'a password',
+  };
+  return [
+    ['name', name],
+    ['address', `${address}, port ${port}`],
+    ['user', user],
+    ['login with', auth.kind === 'key' ? auth.path : logins[auth.kind]],
+    ['jump hosts', via === null ? 'from the SSH configuration' : via],
+    ['SSH client', transports.find(({ value }) => value === transport)?.label ?? transport],
+    ...networkFields.flatMap((field) =>
+      host[field] ? [[networkTexts[field].label.toLowerCase(), host[field]] as const] : [],
+    ),
+  ];
 }
