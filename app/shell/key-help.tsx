@@ -8,13 +8,13 @@ const keys: readonly (readonly [string, string])[] = [
   ['/', 'go to the filter of this screen'],
   ['g f', 'go to the fleet; g i: incidents; g a: the audit; g s: settings'],
   ['1 … 9', 'go to the cluster at that place in the list'],
-  ...clusterTabs.map((tab) => [tabKeys[tab], tabNames[tab].join(' › ')] as const),
   ['Esc', 'close the open dialog, or go back'],
   ['Alt ← →', 'go back or forward'],
   ['Tab', 'go to the next control'],
   ['Arrow keys', 'in the link matrix: move; Space cuts or reconnects the link'],
   ['Arrow keys, Page, Home, End', 'in the log: move by slot, by page, or to the start or end'],
   ['?', 'show this list'],
+  ...clusterTabs.map((tab) => [tabKeys[tab], tabNames[tab].join(' › ')] as const),
 ];
 
 export function KeyHelp() {
@@ -25,11 +25,11 @@ export function KeyHelp() {
       onClose={() => keyHelpOpen.set(false)}
       title="Keyboard shortcuts"
       description="None of these keys changes a cluster."
-      size="sm"
+      size="lg"
     >
-      <dl className="grid grid-cols-[110px_1fr] gap-y-1.5">
+      <dl className="columns-2 gap-8">
         {keys.map(([key, what]) => (
-          <div key={key} className="contents">
+          <div key={key} className="grid break-inside-avoid grid-cols-[110px_1fr] py-1">
             <dt>
               <kbd className="rounded border border-edge bg-raise px-1.5 py-0.5 font-mono text-xs">{key}</kbd>
             </dt>

@@ -2,12 +2,12 @@
 export function Prose({ text, className }: { text: string; className?: string }) {
   return (
     <span className={className}>
-      {text.split(/`([^`\n]+)`/).map((part, at) =>
-        at % 2 === 0 ? (
-          part
+      {Array.from(text.matchAll(/`([^`\n]+)`|[^`]+|`/g), ({ 0: plain, 1: command, index }) =>
+        command === undefined ? (
+          plain
         ) : (
-          <code key={`${at} ${part}`} className="rounded-sm bg-raise px-1 font-mono text-[0.92em]">
-            {part}
+          <code key={index} className="rounded-sm bg-raise px-1 font-mono text-[0.92em]">
+            {command}
           </code>
         ),
       )}

@@ -295,6 +295,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
   it('fits the overview of five nodes and its three charts into 1280 x 800, and previews a partition from there', async () => {
     await page.setViewportSize({ width: 1280, height: 800 });
     await page.goto(`${engine.url}/${cluster}/overview`);
+    await page.getByRole('figure', { name: 'Log progress' }).waitFor(PATIENCE);
     await expect.poll(() => page.locator('.recharts-yAxis').count(), PATIENCE).toBe(3);
     expect(await page.evaluate("document.querySelector('main').scrollHeight")).toBe(800);
     await page.getByRole('button', { name: 'Partition' }).click();
