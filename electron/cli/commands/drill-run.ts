@@ -28,7 +28,7 @@ import type { ReadingClient } from '../reading-client.ts';
 import { interrupt, onFirstInterrupt, wasInterrupted } from '../signals.ts';
 import { grid } from '../table.ts';
 import { readText } from '../text-input.ts';
-import { describeCommands, describeReport, writeJunit, writePage } from './drill-text.ts';
+import { describeCommands, describeOutlook, describeReport, writeJunit, writePage } from './drill-text.ts';
 
 export const drillArgument = { drill: 'a file, "-" for stdin, a name from "drill list", or the id of a run' };
 export const drillOptions = {
@@ -155,7 +155,7 @@ async function agreedOrder(
   const { refusals, warnings, stopsWrites, deletesData } = preview;
   for (const warning of warnings) note(`warning: ${warning}`);
   // A refusal comes back from the engine with its hints, unless an earlier drill removes its cause.
-  if (refusals.length === 0) for (const hint of hintsFor(preview)) note(hint);
+  if (refusals.length === 0) note(...describeOutlook(preview), ...hintsFor(preview));
   const allowCommands = hasCommands(preview);
   const question = `Allow the commands of ${preview.name}?`;
   if (allowCommands) await agree(options, { way: 'commands', what: `${preview.name} runs commands.`, question });
@@ -164,6 +164,8 @@ async function agreedOrder(
   if (asks) await agree(options, { what, names: deletesData === null ? [] : [name] });
   return {
     ...drill,
+    // The verdict must use the limits that were shown.
+    latencies: preview.latencies,
     allowCommands,
     folder: localPath('.'),
     mayStopWrites: isAgreed(options) || (asks && stopsWrites !== null),

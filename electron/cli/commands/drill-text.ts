@@ -18,8 +18,7 @@ export function describePreview(preview: DrillPreview): Lines {
     preview.layers ?? [],
     preview.load ? `Load: ${preview.load}` : [],
     preview.probes?.length ? ['Probes:', ...indented(preview.probes)] : [],
-    'Expected:',
-    ...indented(preview.expects),
+    describeOutlook(preview),
     'Aborted if:',
     ...indented(preview.aborts),
     describeCommands(preview),
@@ -28,6 +27,12 @@ export function describePreview(preview: DrillPreview): Lines {
     ...preview.refusals.map((one) => `It cannot run now. ${one}`),
     ...hintsFor(preview),
   ];
+}
+
+/** What the faults will do, and the limits by which the run is judged. */
+export function describeOutlook({ effects = [], expects }: DrillPreview): string[] {
+  const consequences = effects.map(({ step, text }) => `  ${step}: ${text}`);
+  return [...(effects.length > 0 ? ['Consequences:'] : []), ...consequences, 'Expected:', ...indented(expects)];
 }
 
 export function describeCommands({ name, commands = [], stepCommands = [] }: DrillPreview): string[] {
