@@ -62,7 +62,7 @@ export const stepColumns: Columns<DrillOutcome['steps'][number]> = {
 };
 
 /** Only the row of a single folder has a `prefix`. */
-type SizeRow = KeySize & { readonly name: string; readonly prefix?: string };
+export type SizeRow = KeySize & { readonly name: string; readonly prefix?: string };
 
 export function sizeRows({ folders, otherFolders, loose }: KeySizes): SizeRow[] {
   return [

@@ -7,6 +7,7 @@ import { explainQuestionSchema } from './causes.ts';
 import { givenDrillSchema, MAX_SIMULATED_NODES } from './drills.ts';
 import { nameSchema } from './model.ts';
 import { readDuration } from './quantities.ts';
+import type { Cell, Columns } from './tables.ts';
 
 export const MAX_VARIANTS = 8;
 
@@ -130,28 +131,22 @@ export function doubtsOf({ stoppedMs }: Pick<Imitation, 'stoppedMs'>, [asItIs]: 
   ];
 }
 
-export const answerHead = [
-  'what if',
-  'writes stop',
-  'write downtime',
-  'over all runs',
-  'failed requests',
-  'p99',
-  'leader changes',
-];
+const ifSimulated = (cellOf: (figures: NonNullable<Answer['figures']>, answer: Answer) => Cell) => (answer: Answer) =>
+  answer.figures === null ? '–' : cellOf(answer.figures, answer);
 
-export function answerRow({ title, figures, problem }: Answer): string[] {
-  if (figures === null) return [title, 'unknown', ...answerHead.slice(2).map(() => '–')];
-  return [
-    title,
-    figures.writesStop,
-    `${problem === null ? '' : 'at least '}${formatDuration(figures.writeGapMs)}`,
-    [...new Set([figures.shortestGapMs, figures.longestGapMs].map(formatDuration))].join(' to '),
-    `${figures.errors} of ${figures.operations}`,
-    figures.p99Ms === null ? 'unknown' : formatDuration(figures.p99Ms),
-    String(figures.leaderChanges),
-  ];
-}
+export const answerColumns = {
+  'what if': (one) => one.title,
+  'writes stop': (one) => one.figures?.writesStop ?? 'unknown',
+  'write downtime': ifSimulated(
+    (one, { problem }) => `${problem === null ? '' : 'at least '}${formatDuration(one.writeGapMs)}`,
+  ),
+  'over all runs': ifSimulated((one) =>
+    [...new Set([one.shortestGapMs, one.longestGapMs].map(formatDuration))].join(' to '),
+  ),
+  'failed requests': ifSimulated((one) => `${one.errors} of ${one.operations}`),
+  p99: ifSimulated((one) => (one.p99Ms === null ? null : formatDuration(one.p99Ms))),
+  'leader changes': ifSimulated((one) => one.leaderChanges),
+} satisfies Columns<Answer>;
 
 const whatIfQuestionSchema = givenDrillSchema.extend({
   /** Default: what the nodes measure now. */

@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest';
-import { answerRow, doubtsOf, readChange, type Variant } from '../contract/what-if.ts';
+import { answerColumns, doubtsOf, readChange, type Variant } from '../contract/what-if.ts';
 import { defaultModel } from '../engine/drills/simulator.ts';
 import { compare } from '../engine/what-if/compare.ts';
 import { simulateDrill } from './simulate-drill.ts';
@@ -57,7 +57,9 @@ it('says why a variant has no answer', async () => {
 
 it('does not take an aborted run for a harmless one', async () => {
   const { answers } = await ask('kill: all, for: 5 s', [], { rest: 'abort: {nodes down: 1}' });
-  expect(answers.flatMap(answerRow).join()).toMatch(/^as it is,unknown,at least/);
+  expect(answers.flatMap((one) => Object.values(answerColumns).map((cellOf) => cellOf(one))).join()).toMatch(
+    /^as it is,unknown,at least/,
+  );
 });
 
 it('knows what the loss of large packets does only if the load sends some', async () => {

@@ -79,7 +79,7 @@ describe.skipIf(!runs)('the console', () => {
     await page.keyboard.press('ArrowLeft');
     await shown(at('slot-judgement'), /Chosen/);
     await shown(at('slot-detail'), /Chosen between .*put load\//s);
-    for (const name of nodeNames) await shown(at(`copy-${name}`), /applied\s+\d+\.\d/);
+    for (const name of nodeNames) await shown(at('slot-detail').getByRole('row', { name }), /applied\s+\d+\.\d/);
     const slot = Number(/\/log\/(\d+)$/.exec(page.url())?.[1]);
     await at('go-to-slot').fill(String(slot - 40));
     await page.keyboard.press('Enter');

@@ -100,7 +100,7 @@ describe.skipIf(!runs)('a host that moves and is lost', { timeout: 240_000 }, ()
     rmSync(hostPlace('home', home).node(at.nodeId).dataDir, { recursive: true });
     await ended(under.client, (await under.client.actions.run({ kind: 'nodeStart', ...at })).operationId);
     await here.at('outage-recover').first().click(PATIENCE);
-    await here.shown(here.at('recovery-preview'), /node-2 on host-2\s+no data\s+serves[^]*Certainly chosen/);
+    await here.shown(here.at('recovery-preview'), /node-2\s+host-2\s+no data\s+serves[^]*Certainly chosen/);
     expect(await here.axeFinds()).toEqual([]);
     expect(await here.at('work-run').isDisabled()).toBe(true);
     await here.page.getByLabel('Type demo to confirm').fill('demo');

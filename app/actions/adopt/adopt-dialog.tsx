@@ -2,15 +2,15 @@
  * Takes over a cluster from the signed record on its hosts. The first step only reads the record; the second adopts
  * exactly that record.
  */
-import { CircleCheck, CircleHelp, CircleX } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 import type { Adoption } from '../../../electron/contract/adoption.ts';
+import { adoptedColumns, type Columns } from '../../../electron/contract/tables.ts';
 import { useHosts } from '../../live/fleet.ts';
 import { calls } from '../../state/calls.ts';
 import { HostReachability } from '../../ui/condition.tsx';
 import { TextField } from '../../ui/field.tsx';
 import { Sentences } from '../../ui/sentences.tsx';
-import { TableHead } from '../../ui/table-head.tsx';
+import { Table } from '../../ui/table.tsx';
 import { formatDateTime } from '../../words/format.ts';
 import { ChangeDialog } from '../change-dialog.tsx';
 import { openClusterButton } from '../requests.ts';
@@ -146,10 +146,11 @@ const standings: Record<Adoption['standing'], string> = {
   same: 'already known to this console; nothing to take over',
 };
 const results = { inProgress: 'not finished', succeeded: 'succeeded', failed: 'failed' };
-const states = {
-  seen: { icon: CircleCheck, word: 'found', tone: 'text-ok' },
-  absent: { icon: CircleX, word: 'missing', tone: 'text-bad' },
-  unknown: { icon: CircleHelp, word: 'unknown: host not reached', tone: 'text-unknown' },
+const stateTones = { seen: 'text-ok', absent: 'text-bad', unknown: 'text-unknown' };
+const memberColumns: Columns<Adoption['members'][number], ReactNode> = {
+  ...adoptedColumns,
+  host: (one) => <span className={one.hostId === null ? 'text-warn' : ''}>{adoptedColumns.host(one)}</span>,
+  state: (one) => <span className={stateTones[one.state]}>{adoptedColumns.state(one)}</span>,
 };
 
 /** The record that would be taken over, and who wrote it. */
@@ -188,31 +189,11 @@ function AdoptionView({ found }: { found: Adoption }) {
           {found.sequence}, digest <span className="font-mono text-xs break-all">{found.digest}</span>
         </Fact>
       </dl>
-      <table className="w-full border-collapse text-left">
-        <TableHead columns={['node', 'address', 'host', 'state']} />
-        <tbody>
-          {found.members.map((member) => {
-            const { icon: Icon, word, tone } = states[member.state];
-            return (
-              <tr key={member.nodeId} className="border-t border-line">
-                <th scope="row" className="py-1.5 pr-3 font-medium">
-                  {member.name}
-                </th>
-                <td className="pr-3 font-mono text-xs text-dim">{member.address}</td>
-                <td className="pr-3">
-                  {member.host}
-                  {member.hostId === null && <span className="text-warn"> will be added to the fleet</span>}
-                </td>
-                <td>
-                  <span className="inline-flex items-center gap-1.5">
-                    <Icon aria-hidden className={`size-4 ${tone}`} /> {word}
-                  </span>
-                </td>
-              </tr>
-            );
-          })}
-        </tbody>
-      </table>
+      <Table
+        rows={found.members}
+        columns={memberColumns}
+        classes={{ node: 'font-medium', address: 'font-mono text-xs text-dim' }}
+      />
     </section>
   );
 }

@@ -1,11 +1,13 @@
 /** What the simulator predicts for a drill on the cluster and on variants of it, side by side. */
+
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { X } from 'lucide-react';
+import type { ReactNode } from 'react';
 import { useState } from 'react';
+import { type Columns } from '../../../electron/contract/tables.ts';
 import {
   type Answer,
-  answerHead,
-  answerRow,
+  answerColumns,
   doubtsOf,
   MAX_VARIANTS,
   readChange,
@@ -21,7 +23,7 @@ import { cn } from '../../ui/class-names.ts';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextField } from '../../ui/field.tsx';
 import { Fold } from '../../ui/fold.tsx';
-import { TableHead } from '../../ui/table-head.tsx';
+import { Table } from '../../ui/table.tsx';
 
 const tones = { yes: 'text-bad', sometimes: 'text-warn', no: 'text-ok', unknown: 'text-unknown' };
 
@@ -42,18 +44,21 @@ export function WhatIf({ given, stoppedMs = null }: { given: WhatIfQuestion; sto
     <div className="grid gap-3" data-testid="what-if">
       <FailureNote failure={error} />
       {data && (
-        <table className="w-full border-collapse text-left whitespace-nowrap tabular-nums" aria-busy={isFetching}>
-          <TableHead columns={answerHead} withActions />
-          <tbody>
-            {answers.map((answer, at) => (
-              <Row
-                key={answer.title}
-                {...{ answer, longestMs }}
-                onRemove={at === 0 ? null : () => setChosen(without(answer.title))}
-              />
-            ))}
-          </tbody>
-        </table>
+        <Table
+          className="whitespace-nowrap tabular-nums"
+          aria-busy={isFetching}
+          rows={answers}
+          columns={columnsUpTo(longestMs)}
+          classes={{ 'what if': 'font-medium whitespace-normal' }}
+          keyOf={(one) => one.title}
+          renderActions={({ title }) =>
+            title !== answers[0]?.title && (
+              <Button look="ghost" size="sm" aria-label={`Remove ${title}`} onClick={() => setChosen(without(title))}>
+                <X aria-hidden className="size-3.5" />
+              </Button>
+            )
+          }
+        />
       )}
       {isFetching && <Busy>Simulating…</Busy>}
       {[...doubtsOf({ stoppedMs }, answers), ...problems].map((text) => (
@@ -76,36 +81,23 @@ export function WhatIf({ given, stoppedMs = null }: { given: WhatIfQuestion; sto
   );
 }
 
-function Row({ answer, longestMs, onRemove }: { answer: Answer; longestMs: number; onRemove: (() => void) | null }) {
-  const [title, stops, gap, ...others] = answerRow(answer);
-  const { writesStop = 'unknown', writeGapMs = 0 } = answer.figures ?? {};
-  return (
-    <tr className="h-8 border-t border-line *:pr-3">
-      <th scope="row" className="font-medium whitespace-normal">
-        {title}
-      </th>
-      <td className={cn('font-semibold', tones[writesStop])}>{stops}</td>
-      <td>
-        <span className="inline-block min-w-14 pr-2">{gap}</span>
-        <span aria-hidden className={cn('inline-block w-36', tones[writesStop])}>
-          <span className="block h-2 rounded-xs bg-current" style={{ width: `${(100 * writeGapMs) / longestMs}%` }} />
-        </span>
-      </td>
-      {answerHead.slice(-others.length).map((name, at) => (
-        <td key={name} className="text-dim">
-          {others[at]}
-        </td>
-      ))}
-      <td className="w-0">
-        {onRemove && (
-          <Button look="ghost" size="sm" className="flex" aria-label={`Remove ${title}`} onClick={onRemove}>
-            <X aria-hidden className="size-3.5" />
-          </Button>
-        )}
-      </td>
-    </tr>
-  );
-}
+const toneOf = ({ figures }: Answer) => tones[figures?.writesStop ?? 'unknown'];
+
+const columnsUpTo = (longestMs: number): Columns<Answer, ReactNode> => ({
+  ...answerColumns,
+  'writes stop': (one) => <b className={cn('font-semibold', toneOf(one))}>{answerColumns['writes stop'](one)}</b>,
+  'write downtime': (one) => (
+    <>
+      <span className="inline-block min-w-14 pr-2">{answerColumns['write downtime'](one)}</span>
+      <span aria-hidden className={cn('inline-block w-32', toneOf(one))}>
+        <span
+          className="block h-2 rounded-xs bg-current"
+          style={{ width: `${(100 * (one.figures?.writeGapMs ?? 0)) / longestMs}%` }}
+        />
+      </span>
+    </>
+  ),
+});
 
 const fields = Object.entries({ nodes: { label: 'Nodes' }, leader: { label: 'Leader' }, ...variantTimes });
 

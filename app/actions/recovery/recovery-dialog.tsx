@@ -2,14 +2,14 @@
 import { useState } from 'react';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import type { LossAccount, RecoveredNode } from '../../../electron/contract/recovery.ts';
+import { recoveredColumns } from '../../../electron/contract/tables.ts';
 import { useCluster } from '../../live/fleet.ts';
 import { calls } from '../../state/calls.ts';
 import { createStore, useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
 import { CheckField } from '../../ui/check-field.tsx';
-import { cn } from '../../ui/class-names.ts';
 import { Objections } from '../../ui/objections.tsx';
-import { TableHead } from '../../ui/table-head.tsx';
+import { Table } from '../../ui/table.tsx';
 import { ChangeDialog } from '../change-dialog.tsx';
 import { InOrder } from '../in-order.tsx';
 
@@ -77,34 +77,33 @@ function NodesLeft(props: {
   onWithout: (nodeIds: string[]) => void;
 }) {
   const { nodes, without, onWithout } = props;
+  // The buttons stand beside what they change.
+  const { afterwards, ...facts } = recoveredColumns;
   const hasChoice = nodes.filter(({ survives }) => survives).length > 1;
   return (
-    <table className="w-full overflow-hidden rounded-lg border border-line bg-bg text-left">
-      <TableHead columns={['node', 'disk', 'afterwards']} className="pl-3" />
-      <tbody>
-        {nodes.map(({ nodeId, name, host, disk, found, survives }) => (
-          <tr key={nodeId} className="border-t border-line">
-            <th scope="row" className="px-3 py-1.5 font-medium whitespace-nowrap">
-              {name} <span className="font-normal text-dim">on {host}</span>
-            </th>
-            <td className={cn('px-3 [overflow-wrap:anywhere]', disk !== 'read' && 'text-dim')}>{found}</td>
-            <td className="px-3 whitespace-nowrap">
-              {survives ? 'serves' : 'former member'}
-              {survives && hasChoice && (
-                <Button className="ml-2" size="sm" onClick={() => onWithout([...without, nodeId])}>
-                  Leave out
-                </Button>
-              )}
-              {without.includes(nodeId) && (
-                <Button className="ml-2" size="sm" onClick={() => onWithout(without.filter((one) => one !== nodeId))}>
-                  Keep
-                </Button>
-              )}
-            </td>
-          </tr>
-        ))}
-      </tbody>
-    </table>
+    <Table
+      isBoxed
+      className="whitespace-nowrap"
+      rows={nodes}
+      columns={{ ...facts, afterwards }}
+      classes={{ node: 'font-medium', disk: 'whitespace-normal [overflow-wrap:anywhere]' }}
+      keyOf={(one) => one.nodeId}
+      rowClass={(one) => one.disk !== 'read' && 'text-dim'}
+      renderActions={({ nodeId, survives }) =>
+        without.includes(nodeId) ? (
+          <Button size="sm" onClick={() => onWithout(without.filter((one) => one !== nodeId))}>
+            Keep
+          </Button>
+        ) : (
+          survives &&
+          hasChoice && (
+            <Button size="sm" onClick={() => onWithout([...without, nodeId])}>
+              Leave out
+            </Button>
+          )
+        )
+      }
+    />
   );
 }
 

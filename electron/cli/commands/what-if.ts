@@ -2,8 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { MAX_SEED } from '../../contract/drills.ts';
 import {
-  answerHead,
-  answerRow,
+  answerColumns,
   caveatsOf,
   doubtsOf,
   MAX_VARIANTS,
@@ -22,7 +21,7 @@ import { localPath } from '../local-path.ts';
 import { observedCluster } from '../observed.ts';
 import { repeated, wholeNumber } from '../options.ts';
 import { printData } from '../output.ts';
-import { grid } from '../table.ts';
+import { table } from '../table.ts';
 import { drillArgument, drillOptions, seeded } from './drill-run.ts';
 import { findIncident, timeZone } from './incident.ts';
 
@@ -86,7 +85,7 @@ async function askWhatIf(client: EngineClient, question: WhatIfQuestion, changes
   const problems = answers.flatMap(({ title, problem }) => (problem === null ? [] : `${title}: ${problem}`));
   return {
     result: { ok: answers.every(({ figures }) => figures !== null), seed: question.seed, answers, limits },
-    lines: [grid(answerHead, answers.map(answerRow)), '', problems, limits],
+    lines: [table(answers, answerColumns) ?? [], '', problems, limits],
   };
 }
 

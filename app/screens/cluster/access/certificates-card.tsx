@@ -1,10 +1,13 @@
 /** When the cluster's certificates expire, and the ways to replace them and to keep the CA key. */
+
 import { useQuery } from '@tanstack/react-query';
+import type { ReactNode } from 'react';
 import { formatDuration, roughly } from '../../../../cluster-node/contract/wording.ts';
 import type { ListedCertificate } from '../../../../electron/contract/access.ts';
-import { certificateName, certificateStates } from '../../../../electron/contract/access-words.ts';
+import { certificateStates } from '../../../../electron/contract/access-words.ts';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../../electron/contract/certificates.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { type Columns, certificateColumns } from '../../../../electron/contract/tables.ts';
 import { openClusterDialog } from '../../../actions/requests.ts';
 import { calls, perOccasion } from '../../../state/calls.ts';
 import { useAtNow, useNow } from '../../../state/clock.ts';
@@ -13,7 +16,7 @@ import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { Unknown } from '../../../ui/figures.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
-import { TableHead } from '../../../ui/table-head.tsx';
+import { Table } from '../../../ui/table.tsx';
 import { WorkRow } from '../../../ui/work-row.tsx';
 import { formatDate } from '../../../words/format.ts';
 
@@ -99,29 +102,28 @@ function CertificateTable({ cluster }: { cluster: ClusterView }) {
   if (error !== null) return <FailureNote failure={error} />;
   return (
     <ScrollRegion label="Certificates and their dates" className="max-h-[28rem] overflow-y-auto -outline-offset-2">
-      <table className="name w-full table-fixed border-collapse text-left" data-testid="certificates">
-        <TableHead
-          columns={['certificate of', 'from', 'until', 'left']}
-          className="not-first:w-24 last:w-20 last:pr-0 last:text-right"
-        />
-        <tbody>
-          {data.map((one) => (
-            <tr key={`${one.kind} ${one.name}`} className="border-t border-line *:py-1">
-              <th scope="row" className="truncate pr-2 font-normal" title={one.path}>
-                {certificateName(one)}
-              </th>
-              <td className="text-dim">{one.validity === null ? <Unknown /> : formatDate(one.validity.fromUnixMs)}</td>
-              <td>{one.validity === null ? <Unknown /> : formatDate(one.validity.untilUnixMs)}</td>
-              <td className={cn('text-right', tones[one.state], one.state !== 'valid' && 'font-medium')}>
-                <Left {...one} />
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+      <Table
+        className="name whitespace-nowrap"
+        data-testid="certificates"
+        rows={data}
+        columns={dateColumns}
+        classes={{ 'certificate of': 'w-full max-w-0 truncate', from: 'text-dim' }}
+        figures={['left']}
+      />
     </ScrollRegion>
   );
 }
+
+const dateColumns: Columns<ListedCertificate, ReactNode> = {
+  'certificate of': (one) => <span title={one.path}>{certificateColumns.certificate(one)}</span>,
+  from: ({ validity }) => validity && formatDate(validity.fromUnixMs),
+  until: ({ validity }) => validity && formatDate(validity.untilUnixMs),
+  left: (one) => (
+    <span className={cn(tones[one.state], one.state !== 'valid' && 'font-medium')}>
+      <Left {...one} />
+    </span>
+  ),
+};
 
 function Left({ state, validity }: ListedCertificate) {
   return useAtNow((now) => {

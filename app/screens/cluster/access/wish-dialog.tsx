@@ -9,14 +9,15 @@ import {
   ROOT,
 } from '../../../../electron/contract/access.ts';
 import { verdictNames } from '../../../../electron/contract/access-words.ts';
-import { type ChangedCluster, ChangeDialog } from '../../../actions/change-dialog.tsx';
+import { type Columns } from '../../../../electron/contract/tables.ts';
+import { ChangeDialog, type ChangedCluster } from '../../../actions/change-dialog.tsx';
 import { InOrder } from '../../../actions/in-order.tsx';
 import { calls, refresh } from '../../../state/calls.ts';
 import { CheckField } from '../../../ui/check-field.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { TextField } from '../../../ui/field.tsx';
 import { Objections } from '../../../ui/objections.tsx';
-import { TableHead } from '../../../ui/table-head.tsx';
+import { Table } from '../../../ui/table.tsx';
 import { formatCount, plural } from '../../../words/format.ts';
 import { RoleChoice, usePassword, usePermission } from './access-fields.tsx';
 
@@ -242,23 +243,25 @@ function PreviewedChange(
 
 const tones = { refused: 'text-bad', partlyRefused: 'text-warn', limited: 'text-text', admitted: 'text-ok' };
 
+const callerColumns: Columns<JudgedCaller, ReactNode> = {
+  client: (one) => <bdi>{clientName(one.client)}</bdi>,
+  requests: (one) => formatCount(one.calls),
+  afterwards: ({ verdict }) => (
+    <b className={cn('font-semibold text-nowrap', tones[verdict])}>{verdictNames[verdict]}</b>
+  ),
+  why: (one) => one.reason,
+};
+
 function Callers({ callers }: { callers: readonly JudgedCaller[] }) {
   return (
-    <table className="w-full border-collapse text-left" data-testid="access-callers">
+    <Table
+      data-testid="access-callers"
+      rows={callers}
+      columns={callerColumns}
+      classes={{ client: 'w-1/4 [overflow-wrap:anywhere]', why: 'text-dim [overflow-wrap:anywhere]' }}
+      figures={['requests']}
+    >
       <caption className="pb-1 text-left font-medium">What it means for the clients of the last hour</caption>
-      <TableHead columns={['client', ['requests', 'text-right'], 'afterwards', 'why']} />
-      <tbody>
-        {callers.map(({ client, calls: count, verdict, reason }) => (
-          <tr key={JSON.stringify(client)} className="border-t border-line align-baseline *:py-1.5 *:pr-3">
-            <th scope="row" className="w-1/4 font-normal [overflow-wrap:anywhere]">
-              <bdi>{clientName(client)}</bdi>
-            </th>
-            <td className="text-right">{formatCount(count)}</td>
-            <td className={cn('font-semibold whitespace-nowrap', tones[verdict])}>{verdictNames[verdict]}</td>
-            <td className="text-dim [overflow-wrap:anywhere]">{reason}</td>
-          </tr>
-        ))}
-      </tbody>
-    </table>
+    </Table>
   );
 }

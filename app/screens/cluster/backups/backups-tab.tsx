@@ -1,18 +1,16 @@
 /** The tab for a cluster's backups, and for the ways back from lost data. */
 import { useState } from 'react';
-import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { askRecovery } from '../../../actions/recovery/recovery-dialog.tsx';
 import { openClusterDialog } from '../../../actions/requests.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { Ago } from '../../../ui/figures.tsx';
 import { RunbookLink } from '../../../ui/runbook-link.tsx';
-import { TableHead } from '../../../ui/table-head.tsx';
+import { Table } from '../../../ui/table.tsx';
 import { WorkRow } from '../../../ui/work-row.tsx';
-import { formatCount, formatDateTime } from '../../../words/format.ts';
 import { LazyCharts } from '../lazy-charts.tsx';
+import { backupColumns } from './backup-columns.tsx';
 import { RestoreFileDialog } from './restore-dialog.tsx';
 import { ScheduledCard } from './scheduled-card.tsx';
 import { SetAsideCard } from './set-aside-card.tsx';
@@ -64,8 +62,6 @@ export function BackupsTab({ cluster }: { cluster: ClusterView }) {
   );
 }
 
-const columns = ['taken', 'up to revision', 'size', 'file'];
-
 /** The backups that this console has taken of a cluster. */
 function BackupList({ cluster }: { cluster: ClusterView }) {
   const { data: backups, error } = useBackups(cluster.clusterId);
@@ -90,54 +86,27 @@ function BackupList({ cluster }: { cluster: ClusterView }) {
       <FailureNote failure={error} />
       {backups !== undefined && backups.length > 0 && (
         <div className="mt-2 max-h-96 overflow-y-auto">
-          <table className="w-full border-collapse text-left whitespace-nowrap">
-            <TableHead columns={columns} className="pr-5" withActions />
-            <tbody>
-              {backups.map(
-                ({
-                  path: file,
-                  createdAtUnixMs,
-                  revision,
-                  snapshotBytes,
-                  nodeName,
-                  isKnownOnly,
-                  isThere,
-                  isCutOff,
-                }) => (
-                  <tr key={file} className="h-11 border-t border-line">
-                    <th scope="row" className="pr-5 font-medium">
-                      {formatDateTime(createdAtUnixMs)}{' '}
-                      <span className="font-normal text-faint">
-                        · <Ago at={createdAtUnixMs} />
-                      </span>
-                    </th>
-                    <td className="pr-5">
-                      {formatCount(revision)}
-                      {isKnownOnly && <span className="name text-faint">, as {nodeName} knew it</span>}
-                    </td>
-                    <td className="pr-5">{formatBytes(snapshotBytes)}</td>
-                    <td className="w-full py-1.5 pr-5 font-mono text-xs [overflow-wrap:anywhere] whitespace-normal text-dim">
-                      {file}
-                    </td>
-                    <td className="text-right">
-                      {isThere && !isCutOff ? (
-                        <span className="flex gap-1.5">
-                          <Button needsEngine size="sm" onClick={() => setOpen({ dialog: 'verify', file })}>
-                            Verify…
-                          </Button>
-                          <Button needsEngine size="sm" onClick={() => setOpen({ dialog: 'restore', file })}>
-                            Restore…
-                          </Button>
-                        </span>
-                      ) : (
-                        <span className="text-dim">{isCutOff ? 'cut off' : 'no longer there'}</span>
-                      )}
-                    </td>
-                  </tr>
-                ),
-              )}
-            </tbody>
-          </table>
+          <Table
+            className="whitespace-nowrap"
+            rows={backups}
+            columns={{ ...backupColumns, file: (one) => one.path }}
+            classes={{ file: 'w-full font-mono text-xs [overflow-wrap:anywhere] whitespace-normal text-dim' }}
+            keyOf={(one) => one.path}
+            renderActions={({ path: file, isThere, isCutOff }) =>
+              isThere && !isCutOff ? (
+                <>
+                  <Button needsEngine size="sm" onClick={() => setOpen({ dialog: 'verify', file })}>
+                    Verify…
+                  </Button>
+                  <Button needsEngine size="sm" onClick={() => setOpen({ dialog: 'restore', file })}>
+                    Restore…
+                  </Button>
+                </>
+              ) : (
+                <span className="text-dim">{isCutOff ? 'cut off' : 'no longer there'}</span>
+              )
+            }
+          />
         </div>
       )}
       {open?.dialog === 'verify' && <VerifyDialog file={open.file} onClose={onClose} />}

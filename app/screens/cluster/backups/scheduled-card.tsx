@@ -2,7 +2,6 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { backupStoreSchema, locationOf } from '../../../../cluster-node/contract/backups.ts';
-import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
 import { pathIn } from '../../../../electron/contract/local-paths.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import {
@@ -27,14 +26,12 @@ import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { TextField } from '../../../ui/field.tsx';
-import { Ago } from '../../../ui/figures.tsx';
 import { Prose } from '../../../ui/prose.tsx';
-import { TableHead } from '../../../ui/table-head.tsx';
-import { formatCount, formatDateTime } from '../../../words/format.ts';
+import { Table } from '../../../ui/table.tsx';
+import { backupColumns } from './backup-columns.tsx';
 import { RestoreFileDialog } from './restore-dialog.tsx';
 import { VerifyDialog } from './verify-dialog.tsx';
 
-const columns = ['taken', 'up to revision', 'size', 'copies'];
 /** A backup's further copies appear a little after it. */
 const LOOK_AGAIN_MS = 30_000;
 
@@ -96,34 +93,20 @@ export function ScheduledCard({ cluster }: { cluster: ClusterView }) {
       {found === undefined && error === null && <Busy>Asking the hosts…</Busy>}
       {found !== undefined && found.backups.length > 0 && (
         <div className="mt-2 max-h-96 overflow-y-auto">
-          <table className="w-full border-collapse text-left whitespace-nowrap">
-            <TableHead columns={columns} className="pr-5" withActions />
-            <tbody>
-              {found.backups.map(({ name, createdAtUnixMs, revision, snapshotBytes, isEncrypted, copies }) => (
-                <tr key={name} className="h-11 border-t border-line">
-                  <th scope="row" className="pr-5 font-medium" title={name}>
-                    {formatDateTime(createdAtUnixMs)}{' '}
-                    <span className="font-normal text-faint">
-                      · <Ago at={createdAtUnixMs} />
-                    </span>
-                  </th>
-                  <td className="pr-5">{formatCount(revision)}</td>
-                  <td className="pr-5">
-                    {formatBytes(snapshotBytes)}
-                    {isEncrypted && <span className="text-faint">, encrypted</span>}
-                  </td>
-                  <td className="w-full pr-5 whitespace-normal text-dim">{describeCopies({ copies })}</td>
-                  <td>
-                    <span className="flex gap-1.5">
-                      {opener('Verify…', { dialog: 'verify', name }, 'sm')}
-                      {opener('Save…', { dialog: 'save', name }, 'sm')}
-                      {opener('Restore…', { dialog: 'restore', name }, 'sm')}
-                    </span>
-                  </td>
-                </tr>
-              ))}
-            </tbody>
-          </table>
+          <Table
+            className="whitespace-nowrap"
+            rows={found.backups}
+            columns={{ ...backupColumns, copies: (one) => describeCopies(one) }}
+            classes={{ copies: 'w-full whitespace-normal text-dim' }}
+            keyOf={(one) => one.name}
+            renderActions={({ name }) => (
+              <>
+                {opener('Verify…', { dialog: 'verify', name }, 'sm')}
+                {opener('Save…', { dialog: 'save', name }, 'sm')}
+                {opener('Restore…', { dialog: 'restore', name }, 'sm')}
+              </>
+            )}
+          />
         </div>
       )}
       {found?.unknown.map(({ place, reason }) => (

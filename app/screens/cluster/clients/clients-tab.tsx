@@ -20,6 +20,7 @@ import {
 import type { TrafficQuestion, TrafficReport } from '../../../../electron/contract/clients.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import type { Period } from '../../../../electron/contract/period.ts';
+import { type Columns } from '../../../../electron/contract/tables.ts';
 import { choiceSettings, parseChoice, usualChoice } from '../../../live/period-choice.ts';
 import { goToQuery, useRouteQuery } from '../../../route/router.ts';
 import { calls } from '../../../state/calls.ts';
@@ -32,7 +33,7 @@ import { FailureNote } from '../../../ui/failure-note.tsx';
 import { KeyFigure, KeyFigureRow } from '../../../ui/key-figure.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { Segmented } from '../../../ui/segmented.tsx';
-import { TableHead } from '../../../ui/table-head.tsx';
+import { Table } from '../../../ui/table.tsx';
 import { formatClock, formatCount, formatDate, formatMs } from '../../../words/format.ts';
 import { LazyCharts } from '../lazy-charts.tsx';
 
@@ -210,60 +211,41 @@ export function RequestFigures({ cluster, href }: { cluster: ClusterView; href?:
   );
 }
 
-const figures = new Set(['requests', 'received', 'sent', 'took', 'keys', 'size']);
-/** Columns with texts that clients choose, which may be long. */
-const names = new Set(['prefix', 'client', 'certificate', 'user']);
+const figures = ['requests', 'received', 'sent', 'took', 'keys', 'size'];
+/** For texts that clients choose, which may be long. */
+const WRAPS = 'min-w-28 whitespace-normal [overflow-wrap:anywhere]';
+const classes = {
+  prefix: `${WRAPS} font-mono text-xs`,
+  certificate: `${WRAPS} min-w-36`,
+  client: WRAPS,
+  user: WRAPS,
+  errors: WRAPS,
+};
 
 /** `empty` is shown in place of a table without rows. */
 function ListCard(props: { table: ClientTable; empty: string; aside?: ReactNode; className?: string }) {
-  const { title, headers, rows, hasErrors = [] } = props.table;
+  const { title, rows } = props.table;
   return (
     <Card title={title} aside={props.aside} className={props.className ?? ''}>
       {rows.length === 0 ? (
         <p className="py-1 text-faint">{props.empty}</p>
       ) : (
         <ScrollRegion label={`${title}, table`} className="overflow-x-auto">
-          <table className="w-full border-collapse text-left">
-            <TableHead columns={headers.map((header) => [header, placeOf(header)])} />
-            <tbody>
-              {rows.map((cells, row) => (
-                <tr key={JSON.stringify(cells)} className="border-t border-line align-baseline">
-                  {headers.map((header, at) => (
-                    <Cell
-                      key={header}
-                      header={header}
-                      text={cells[at] ?? ''}
-                      isError={hasErrors[row] === true && at === headers.length - 1}
-                    />
-                  ))}
-                </tr>
-              ))}
-            </tbody>
-          </table>
+          <Table
+            className="whitespace-nowrap"
+            rows={[...rows.keys()]}
+            columns={columnsOf(props.table)}
+            {...{ classes, figures }}
+          />
         </ScrollRegion>
       )}
     </Card>
   );
 }
 
-function Cell({ header, text, isError }: { header: string; text: string; isError: boolean }) {
-  const wraps = names.has(header) || header === 'errors';
-  return (
-    <td
-      className={cn(
-        placeOf(header),
-        wraps ? '[overflow-wrap:anywhere]' : 'whitespace-nowrap',
-        wraps && 'min-w-28',
-        header === 'certificate' && 'min-w-36',
-        header === 'prefix' && 'font-mono text-xs',
-        isError && 'text-bad',
-      )}
-    >
-      {names.has(header) ? <bdi>{text}</bdi> : text}
-    </td>
+function columnsOf({ headers, rows, hasErrors = [] }: ClientTable): Columns<number, ReactNode> {
+  const renderCell = (at: number, row: number) => (
+    <bdi className={cn(hasErrors[row] && at === headers.length - 1 && 'text-bad')}>{rows[row]?.[at]}</bdi>
   );
-}
-
-function placeOf(header: string): string {
-  return cn('py-1 pr-4 last:pr-0', figures.has(header) && 'text-right');
+  return Object.fromEntries(headers.map((title, at) => [title, (row: number) => renderCell(at, row)]));
 }

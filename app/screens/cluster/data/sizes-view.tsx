@@ -1,16 +1,17 @@
 /** Where the bytes are: the folders below a prefix by size. A click goes one level down. */
 import { useQuery } from '@tanstack/react-query';
 import { ChevronRight, Folder, RotateCw } from 'lucide-react';
-import { type ReactNode, useState } from 'react';
+import { type ComponentProps, type ReactNode, useState } from 'react';
 import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
-import type { KeySize, KeySizes } from '../../../../electron/contract/key-search.ts';
+import type { KeySizes } from '../../../../electron/contract/key-search.ts';
+import { type Columns, type SizeRow, sizeColumns, sizeRows } from '../../../../electron/contract/tables.ts';
 import { calls } from '../../../state/calls.ts';
 import { Busy } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { IconAction } from '../../../ui/icon-action.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { Segmented } from '../../../ui/segmented.tsx';
-import { TableHead } from '../../../ui/table-head.tsx';
+import { Table } from '../../../ui/table.tsx';
 import { formatCount, plural } from '../../../words/format.ts';
 import { delimiters } from './folders.ts';
 import { type Source, SourceNotices } from './no-majority.tsx';
@@ -79,83 +80,58 @@ export function SizesView(source: Source) {
   );
 }
 
-const columns = [
-  ['folder', 'w-1/3'],
-  ['size', 'w-24 text-right'],
-  ['share', 'px-4'],
-  ['per key', 'w-24 text-right'],
-  ['keys', 'w-32 text-right'],
-] as const;
-
-function SizeTable({
-  sizes,
-  prefix,
-  clusterId,
-  onOpen,
-}: {
-  sizes: KeySizes;
-  prefix: string;
-  clusterId: string;
-  onOpen: (folder: string) => void;
-}) {
-  const row = (size: KeySize, keysOf: string, name: ReactNode) => (
-    <SizeRow size={size} share={size.bytes / sizes.total.bytes} link={linkToKey(clusterId, keysOf)}>
-      {name}
-    </SizeRow>
-  );
+function SizeTable(props: { sizes: KeySizes; prefix: string; clusterId: string; onOpen: (folder: string) => void }) {
   return (
     <ScrollRegion label="Sizes by prefix" className="min-h-0 overflow-y-auto px-3.5 -outline-offset-2">
-      <table className="w-full table-fixed border-collapse text-left">
-        <TableHead columns={columns} className="pr-0" />
-        <tbody>
-          {sizes.folders.map((folder) => (
-            <SizeRow
-              key={folder.prefix}
-              size={folder}
-              share={folder.bytes / sizes.total.bytes}
-              link={linkToKey(clusterId, folder.prefix)}
-            >
-              <button
-                type="button"
-                className="flex w-full items-center gap-2 text-left hover:underline"
-                onClick={() => onOpen(folder.prefix)}
-              >
-                <Folder aria-hidden className="size-3.5 shrink-0 text-accent" />
-                <RowName text={folder.prefix.slice(prefix.length)} />
-              </button>
-            </SizeRow>
-          ))}
-          {sizes.otherFolders.keys > 0 &&
-            row(sizes.otherFolders, prefix, <span className="text-dim">all smaller folders</span>)}
-          {sizes.loose.keys > 0 && row(sizes.loose, prefix, <span className="text-dim">in no further folder</span>)}
-        </tbody>
-      </table>
+      <Table
+        rows={sizeRows(props.sizes)}
+        columns={columnsOf(props)}
+        classes={{ folder: 'w-1/3 max-w-0', size: 'w-24 font-medium', 'per key': 'w-24 text-dim', keys: 'w-32' }}
+        figures={['size', 'per key', 'keys']}
+        keyOf={(one) => one.name}
+      />
     </ScrollRegion>
   );
 }
 
-function SizeRow({ size, share, link, children }: { size: KeySize; share: number; link: string; children: ReactNode }) {
-  const percent = `${share < 0.01 ? '< 1' : Math.round(share * 100)} %`;
+function columnsOf({
+  sizes,
+  prefix,
+  clusterId,
+  onOpen,
+}: ComponentProps<typeof SizeTable>): Columns<SizeRow, ReactNode> {
+  return {
+    folder: (one) =>
+      one.prefix === undefined ? (
+        <span className="text-dim">{one.name}</span>
+      ) : (
+        <button
+          type="button"
+          className="flex w-full items-center gap-2 text-left hover:underline"
+          onClick={() => onOpen(one.name)}
+        >
+          <Folder aria-hidden className="size-3.5 shrink-0 text-accent" />
+          <RowName text={one.prefix.slice(prefix.length)} />
+        </button>
+      ),
+    size: sizeColumns.size,
+    share: (one) => <ShareBar share={one.bytes / sizes.total.bytes} />,
+    'per key': (one) => formatBytes(Math.round(one.bytes / one.keys)),
+    keys: (one) => (
+      <a className="text-accent underline" href={linkToKey(clusterId, one.prefix ?? prefix)}>
+        {plural(one.keys, 'key')}
+      </a>
+    ),
+  };
+}
+
+function ShareBar({ share }: { share: number }) {
   return (
-    <tr className="h-8 border-t border-line">
-      <th scope="row" className="font-normal">
-        {children}
-      </th>
-      <td className="text-right font-medium">{formatBytes(size.bytes)}</td>
-      <td className="px-4" aria-label={percent}>
-        <span className="flex items-center gap-2">
-          <span aria-hidden className="h-2 flex-1 overflow-hidden rounded-full bg-raise">
-            <span className="block h-full min-w-0.5 rounded-full bg-accent" style={{ width: `${share * 100}%` }} />
-          </span>
-          <span className="w-12 text-right text-xs text-dim">{percent}</span>
-        </span>
-      </td>
-      <td className="text-right text-dim">{formatBytes(Math.round(size.bytes / size.keys))}</td>
-      <td className="text-right">
-        <a className="text-accent underline" href={link}>
-          {plural(size.keys, 'key')}
-        </a>
-      </td>
-    </tr>
+    <span className="flex items-center gap-2">
+      <span aria-hidden className="h-2 flex-1 overflow-hidden rounded-full bg-raise">
+        <span className="block h-full min-w-0.5 rounded-full bg-accent" style={{ width: `${share * 100}%` }} />
+      </span>
+      <span className="w-12 text-right text-xs text-dim">{share < 0.01 ? '< 1' : Math.round(share * 100)} %</span>
+    </span>
   );
 }

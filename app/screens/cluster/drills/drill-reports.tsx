@@ -1,13 +1,16 @@
 /** Lists the drills that ran on this cluster. */
+
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
+import type { ReactNode } from 'react';
 import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import { type DrillRun, verdictWords } from '../../../../electron/contract/drills.ts';
+import { type Columns } from '../../../../electron/contract/tables.ts';
 import { calls, perOccasion } from '../../../state/calls.ts';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
-import { TableHead } from '../../../ui/table-head.tsx';
+import { Table } from '../../../ui/table.tsx';
 import { formatDateTime } from '../../../words/format.ts';
 import { verdictTones } from './parts.tsx';
 import { type Trend, trendsOf } from './trends.ts';
@@ -64,37 +67,37 @@ const MARKS = { pass: '✓', fail: '✕', aborted: '!', notInjected: '!', unknow
 function DrillTrends({ runs, onOpen }: { runs: readonly DrillRun[]; onOpen: (operationId: string) => void }) {
   const trends = trendsOf(runs);
   if (trends.length === 0) return null;
+  const isFirst = (one: Trend) => trends.find(({ drill }) => drill === one.drill) === one;
+  const columns = trendColumns(isFirst, onOpen);
   return (
     <Card
       title="Results over time"
       aside="a bar has the verdict of its whole run, and opens the report"
       testId="drill-trends"
     >
-      <table className="w-full border-collapse text-left text-xs">
-        <TableHead columns={['drill', 'passed', 'figure', 'latest', 'median', 'worst', 'runs, oldest first']} />
-        <tbody>
-          {trends.map((trend, at) => {
-            const { drill, figure, points, latestMs, medianMs, worstMs } = trend;
-            const isFirst = trends[at - 1]?.drill !== drill;
-            const passed = points.filter(({ run }) => run.verdict === 'pass').length;
-            return (
-              <tr key={`${drill} ${figure}`} className={cn('*:py-1 *:pr-3', isFirst && 'border-t border-line')}>
-                <td className="font-semibold">{isFirst && drill}</td>
-                <td>{isFirst && `${passed} of ${points.length}`}</td>
-                <td className="text-dim">{figure}</td>
-                <td>{time(latestMs)}</td>
-                <td>{time(medianMs)}</td>
-                <td>{time(worstMs)}</td>
-                <td className="w-1/2">
-                  <Bars trend={trend} onOpen={onOpen} />
-                </td>
-              </tr>
-            );
-          })}
-        </tbody>
-      </table>
+      <Table
+        className="text-xs"
+        rows={trends}
+        columns={columns}
+        classes={{ drill: 'font-semibold', figure: 'text-dim', 'runs, oldest first': 'w-1/2' }}
+        keyOf={(one) => `${one.drill} ${one.figure}`}
+        rowClass={(one) => !isFirst(one) && 'border-t-0'}
+      />
     </Card>
   );
+}
+
+function trendColumns(isFirst: (one: Trend) => boolean, onOpen: (id: string) => void): Columns<Trend, ReactNode> {
+  return {
+    drill: (one) => <span className={isFirst(one) ? '' : 'sr-only'}>{one.drill}</span>,
+    passed: (one) =>
+      isFirst(one) && `${one.points.filter(({ run }) => run.verdict === 'pass').length} of ${one.points.length}`,
+    figure: (one) => one.figure,
+    latest: (one) => time(one.latestMs),
+    median: (one) => time(one.medianMs),
+    worst: (one) => time(one.worstMs),
+    'runs, oldest first': (one) => <Bars trend={one} onOpen={onOpen} />,
+  };
 }
 
 const time = (ms: number | null) => (ms === null ? 'unknown' : formatDuration(ms));

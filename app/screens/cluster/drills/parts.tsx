@@ -4,10 +4,10 @@ import {
   type DrillPicture,
   type DrillVerdict,
   type Expectation,
-  holdsWord,
 } from '../../../../electron/contract/drills.ts';
+import { expectationColumns, stepColumns } from '../../../../electron/contract/tables.ts';
 import { cn } from '../../../ui/class-names.ts';
-import { TableHead } from '../../../ui/table-head.tsx';
+import { Table } from '../../../ui/table.tsx';
 
 export const verdictTones: Record<DrillVerdict, string> = {
   pass: 'text-ok',
@@ -29,50 +29,18 @@ export function Verdict({
   );
 }
 
-/** The first cell names its row. `failed` names the rows to mark. */
-export function TextTable({
-  head,
-  rows,
-  failed,
-}: {
-  head: readonly string[];
-  rows: readonly (readonly string[])[];
-  failed?: readonly string[];
-}) {
-  return (
-    <table className="w-full border-collapse text-left text-xs">
-      <TableHead columns={head} />
-      <tbody>
-        {rows.map((row) => (
-          <tr
-            key={row[0]}
-            className={cn('border-t border-line align-top', failed?.includes(row[0] ?? '') && 'text-bad')}
-          >
-            {head.map((name, at) => (
-              <td key={name} className="py-1 pr-3 text-balance">
-                {row[at]}
-              </td>
-            ))}
-          </tr>
-        ))}
-      </tbody>
-    </table>
-  );
+export function TextTable({ head, rows }: { head: readonly string[]; rows: readonly string[][] }) {
+  const columns = Object.fromEntries(head.map((title, at) => [title, (row: string[]) => row[at] ?? '']));
+  return <Table className="text-xs" rows={rows} columns={columns} />;
 }
 
 export function Expectations({ expectations }: { expectations: readonly Expectation[] }) {
-  const rows = expectations.map(({ name, wanted, seen, holds }) => [name, wanted, seen, holdsWord(holds)]);
-  const failed = expectations.filter(({ holds }) => holds === false).map(({ name }) => name);
-  return <TextTable head={['expectation', 'wanted', 'seen', 'holds']} rows={rows} failed={failed} />;
+  const toneOf = ({ holds }: Expectation) => holds === false && 'text-bad';
+  return <Table className="text-xs" rows={expectations} columns={expectationColumns} rowClass={toneOf} />;
 }
 
 export function Steps({ steps }: Pick<DrillOutcome, 'steps'>) {
-  const rows = steps.map(({ step, startedAtMs, outcome }) => [
-    step,
-    `${(startedAtMs / 1000).toFixed(1)}\u00a0s`,
-    outcome,
-  ]);
-  return <TextTable head={['step', 'at', 'result']} rows={rows} />;
+  return <Table className="text-xs" rows={steps} columns={stepColumns} classes={{ at: 'whitespace-nowrap' }} />;
 }
 
 /** The engine draws it, so the console and the saved report show the same picture. */

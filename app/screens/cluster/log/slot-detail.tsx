@@ -1,11 +1,13 @@
 /** Details of the selected slot: whether its value is chosen, when it was decided, the value, and each node's copy. */
 
 import { useQuery } from '@tanstack/react-query';
+import type { ReactNode } from 'react';
 import { memo } from 'react';
 import { formatBallot } from '../../../../cluster-node/contract/ballot.ts';
 import type { ShownBytes, ShownOperation, ShownValue } from '../../../../cluster-node/contract/held-slots.ts';
 import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
 import type { SlotCell, SlotDetail } from '../../../../electron/contract/slots.ts';
+import { type Columns } from '../../../../electron/contract/tables.ts';
 import { calls } from '../../../state/calls.ts';
 import { Busy } from '../../../ui/busy.tsx';
 import { Card } from '../../../ui/card.tsx';
@@ -13,7 +15,7 @@ import { FailureNote } from '../../../ui/failure-note.tsx';
 import { Age, Unknown } from '../../../ui/figures.tsx';
 import { nodeColour } from '../../../ui/node-colour.ts';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
-import { TableHead } from '../../../ui/table-head.tsx';
+import { Table } from '../../../ui/table.tsx';
 import { formatClock, formatCount, formatDateTime, plural } from '../../../words/format.ts';
 import { markOf, markWords } from './mark.ts';
 import { JudgementMark, judgementWords, SlotMark } from './slot-mark.tsx';
@@ -77,54 +79,35 @@ function When({ detail: { decidedBetween, row } }: { detail: SlotDetail }) {
   );
 }
 
-const columns = ['node', 'has', 'ballot', 'size', 'digest'];
+const copyColumns: Columns<SlotDetail['acceptors'][number] & { cell: SlotCell }, ReactNode> = {
+  node: (one) => one.name,
+  has: (one) => {
+    const kind = markOf(one.cell, one);
+    if (kind === 'unknown') return <Unknown at={one.heardAtUnixMs} />;
+    return (
+      <span className="flex items-center gap-2">
+        <span className="flex w-3.5 justify-center">
+          <SlotMark kind={kind} colour={nodeColour(one.memberSlot)} />
+        </span>
+        {markWords[kind]}
+      </span>
+    );
+  },
+  ballot: ({ cell }) => ('ballot' in cell && cell.ballot !== null ? formatBallot(cell.ballot) : '–'),
+  size: ({ cell }) => (cell.state === 'value' ? formatBytes(cell.valueBytes) : '–'),
+  digest: ({ cell }) => (cell.state === 'value' ? cell.digest.toString(16).padStart(8, '0') : '–'),
+};
 
 function Copies({ detail: { acceptors, row } }: { detail: SlotDetail }) {
   return (
     <div className="overflow-x-auto">
-      <table className="w-full border-collapse text-left whitespace-nowrap">
-        <TableHead columns={columns} />
-        <tbody>
-          {acceptors.map((acceptor, at) => {
-            const cell = row.cells[at] as SlotCell;
-            const kind = markOf(cell, acceptor);
-            return (
-              <tr key={acceptor.nodeId} className="border-t border-line" data-testid={`copy-${acceptor.name}`}>
-                <th scope="row" className="py-1.5 pr-3 font-normal">
-                  {acceptor.name}
-                </th>
-                <td className="py-1.5 pr-3">
-                  {kind === 'unknown' ? (
-                    <Unknown at={acceptor.heardAtUnixMs} />
-                  ) : (
-                    <span className="flex items-center gap-2">
-                      <span className="flex w-3.5 justify-center">
-                        <SlotMark kind={kind} colour={nodeColour(acceptor.memberSlot)} />
-                      </span>
-                      {markWords[kind]}
-                    </span>
-                  )}
-                </td>
-                <Figures cell={cell} />
-              </tr>
-            );
-          })}
-        </tbody>
-      </table>
+      <Table
+        className="whitespace-nowrap"
+        rows={acceptors.map((one, at) => ({ ...one, cell: row.cells[at] as SlotCell }))}
+        columns={copyColumns}
+        classes={{ ballot: 'font-mono text-xs', digest: 'font-mono text-xs' }}
+      />
     </div>
-  );
-}
-
-function Figures({ cell }: { cell: SlotCell }) {
-  const ballot = 'ballot' in cell && cell.ballot !== null ? formatBallot(cell.ballot) : '–';
-  return (
-    <>
-      <td className="py-1.5 pr-3 font-mono text-xs">{ballot}</td>
-      <td className="py-1.5 pr-3">{cell.state === 'value' ? formatBytes(cell.valueBytes) : '–'}</td>
-      <td className="py-1.5 font-mono text-xs">
-        {cell.state === 'value' ? cell.digest.toString(16).padStart(8, '0') : '–'}
-      </td>
-    </>
   );
 }
 

@@ -1,8 +1,10 @@
 /** The drives with their SMART data, compared with the first values that were seen. */
+import type { ReactNode } from 'react';
 import { useState } from 'react';
 import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
 import type { DriveHealth, HostHealth } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
+import { type Columns } from '../../../../electron/contract/tables.ts';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { calls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
@@ -11,7 +13,7 @@ import { Age, Unknown } from '../../../ui/figures.tsx';
 import { Fold } from '../../../ui/fold.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { Sentences } from '../../../ui/sentences.tsx';
-import { TableHead } from '../../../ui/table-head.tsx';
+import { Table } from '../../../ui/table.tsx';
 import { formatCount, formatDate, plural } from '../../../words/format.ts';
 import { SectionCard } from './section-card.tsx';
 
@@ -150,33 +152,28 @@ function inYears(hours: number): string {
 
 /** All SMART attributes, compared with their values when this console first saw the drive. */
 function SmartAttributes({ drive }: { drive: DriveHealth }) {
-  const { attributes, baseline, device } = drive;
-  const first = baseline === null ? 'first seen' : formatDate(baseline.atUnixMs);
+  const { attributes, device } = drive;
+  const columns = attributeColumns(drive);
   return (
     <ScrollRegion label={`SMART attributes of ${device}`} className="max-h-80 overflow-auto">
-      <table className="border-collapse text-left text-xs whitespace-nowrap">
-        <TableHead
-          columns={['attribute', 'now', first, 'normalised', 'threshold']}
-          className="pr-6 not-first:text-right"
-        />
-        <tbody>
-          {attributes.map(({ key, name, value, normalised, threshold }) => {
-            const was = baseline?.values[key];
-            const differs = was !== undefined && was !== value;
-            return (
-              <tr key={key} className="border-t border-line">
-                <th scope="row" className="py-1 pr-6 font-normal">
-                  {name}
-                </th>
-                <td className={`pr-6 text-right ${differs ? 'font-semibold' : ''}`}>{formatCount(value)}</td>
-                <td className="pr-6 text-right text-dim">{was === undefined ? '–' : formatCount(was)}</td>
-                <td className="pr-6 text-right text-dim">{normalised ?? '–'}</td>
-                <td className="pr-6 text-right text-dim">{threshold || '–'}</td>
-              </tr>
-            );
-          })}
-        </tbody>
-      </table>
+      <Table
+        className="w-auto text-xs whitespace-nowrap"
+        rows={attributes}
+        columns={columns}
+        figures={Object.keys(columns).slice(1)}
+      />
     </ScrollRegion>
   );
+}
+
+function attributeColumns({ baseline }: DriveHealth): Columns<DriveHealth['attributes'][number], ReactNode> {
+  const first = baseline === null ? 'first seen' : formatDate(baseline.atUnixMs);
+  const was = baseline?.values ?? {};
+  return {
+    attribute: (one) => one.name,
+    now: ({ key, value }) => ((was[key] ?? value) === value ? formatCount(value) : <b>{formatCount(value)}</b>),
+    [first]: ({ key }) => (was[key] === undefined ? '–' : formatCount(was[key])),
+    normalised: (one) => one.normalised ?? '–',
+    threshold: (one) => one.threshold || '–',
+  };
 }
