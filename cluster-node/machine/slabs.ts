@@ -1,20 +1,33 @@
 /**
  * Memory for the records of versions.ts. Records are appended to slabs, and a slab is freed with its last record. A
  * reference is a number that encodes the slab and the offset in it.
+ *
+ * A small store has small slabs. Beyond that, slabs are so large that the system gets a freed one back, which the C
+ * library does not grant for small blocks. Only the filled part of a large slab takes memory, and only that is counted.
  */
+import { MAPPED_BYTES } from '../storage/sizes.ts';
+
 const ALIGNMENT = 8;
 const SLAB_BYTES = 256 * 1024;
-const PLACES_PER_SLAB = SLAB_BYTES / ALIGNMENT;
-/** Larger records get a slab of their own, so that little of a slab is wasted. */
+const PLACES_PER_SLAB = MAPPED_BYTES / ALIGNMENT;
+/** Up to this, new slabs are small. They are few, so that references stay small integers. */
+const SMALL_STORE = { slabs: 64, bytes: 16 * 1024 * 1024 };
+/** In a small store, larger records get a slab of their own, so that little of a slab is wasted. */
 const MAX_SHARED_BYTES = SLAB_BYTES / 8;
-/** Gaps are closed when they exceed this share of all slabs. One pass copies at most this share, too. */
+/** Gaps are closed when they exceed this share of all slabs. One pass copies at most this share, or one slab. */
 const GAP_RATIO = 1 / 8;
+
+/** While a state is being built, the runtime offers large slabs whose pages are there already. */
+export const readySlabs: { take: (() => Buffer | undefined) | null } = { take: null };
 
 interface Slab {
   /** `bytes` and `numbers` cover all of it. Asking them for it is a slow call into the runtime. */
   readonly memory: ArrayBufferLike;
   readonly bytes: Buffer;
   readonly numbers: DataView;
+  readonly isLarge: boolean;
+  /** Its part of `slabBytes`. */
+  countedBytes: number;
   /** Bytes of it that versions still use. */
   usedBytes: number;
   /** Its versions are being moved to other slabs. */
@@ -41,9 +54,10 @@ export class Slabs {
   /** Numbers of the open readers, ascending. */
   readonly #readers = new Set<number>();
   #lastReader = 0;
-  /** The slab that is being filled, and how far it is filled. */
+  /** The slab that is being filled, how far it is filled, and its size. */
   #filling = 0;
-  #end = SLAB_BYTES;
+  #end = 0;
+  #room = 0;
 
   of(ref: number): Slab {
     return this.#slabs[numberOf(ref)] as Slab;
@@ -53,16 +67,10 @@ export class Slabs {
   allocate(bytes: number): number {
     this.count += 1;
     this.#usedBytes += bytes;
-    if (bytes > MAX_SHARED_BYTES) return this.#newSlab(bytes, bytes) * PLACES_PER_SLAB;
-    if (this.#end + bytes > SLAB_BYTES) {
-      const full = this.#filling;
-      this.#filling = this.#newSlab(SLAB_BYTES, 0);
-      this.#end = 0;
-      if (this.#slabs[full]?.usedBytes === 0) this.#leave(full);
-    }
-    const ref = this.#filling * PLACES_PER_SLAB + this.#end / ALIGNMENT;
-    this.#end += bytes;
-    this.of(ref).usedBytes += bytes;
+    const ref = this.#place(bytes);
+    const slab = this.of(ref);
+    slab.usedBytes += bytes;
+    if (slab.isLarge) this.#count(slab, bytes);
     return ref;
   }
 
@@ -71,7 +79,11 @@ export class Slabs {
     slab.usedBytes -= bytes;
     this.#usedBytes -= bytes;
     this.count -= 1;
-    if (slab.usedBytes === 0 && numberOf(ref) !== this.#filling) this.#leave(numberOf(ref));
+    // Counting a moved record twice could take a store of few slabs above its quota.
+    if (slab.isLarge && slab.isLeaving) this.#count(slab, -bytes);
+    if (slab.usedBytes > 0) return;
+    if (numberOf(ref) !== this.#filling) this.#leave(numberOf(ref));
+    else if (slab.isLarge) this.#fill(0);
   }
 
   get unusedBytes(): number {
@@ -91,16 +103,17 @@ export class Slabs {
     const filling = this.#slabs[this.#filling];
     const sparse = this.#slabs
       .filter((slab) => slab !== null)
-      .filter(
-        (slab) => slab !== filling && slab.usedBytes > 0 && slab.bytes.length - slab.usedBytes > MAX_SHARED_BYTES,
-      );
-    const gapBytes = sparse.reduce((sum, slab) => sum + SLAB_BYTES - slab.usedBytes, 0);
+      .filter((slab) => (slab !== filling || slab.isLarge) && slab.usedBytes > 0)
+      .filter((slab) => slab.countedBytes - slab.usedBytes > Math.max(MAX_SHARED_BYTES, slab.countedBytes * GAP_RATIO))
+      .sort((left, right) => left.usedBytes / left.countedBytes - right.usedBytes / right.countedBytes);
+    const gapBytes = sparse.reduce((sum, slab) => sum + slab.countedBytes - slab.usedBytes, 0);
     if (gapBytes <= this.slabBytes * GAP_RATIO) return false;
-    let allowedBytes = Math.max(this.slabBytes * GAP_RATIO, SLAB_BYTES);
-    for (const slab of sparse.sort((left, right) => left.usedBytes - right.usedBytes)) {
+    let allowedBytes = Math.max(this.slabBytes * GAP_RATIO, SLAB_BYTES, sparse[0]?.usedBytes ?? 0);
+    for (const slab of sparse) {
       allowedBytes -= slab.usedBytes;
       slab.isLeaving = allowedBytes >= 0;
     }
+    if (filling?.isLeaving) this.#fill(0);
     return true;
   }
 
@@ -120,18 +133,44 @@ export class Slabs {
     return this.of(ref).isLeaving;
   }
 
-  #newSlab(length: number, usedBytes: number): number {
-    const bytes = Buffer.allocUnsafeSlow(length);
-    this.slabBytes += length;
+  #place(bytes: number): number {
+    if (bytes > MAX_SHARED_BYTES && this.#room < MAPPED_BYTES && this.#isSmall)
+      return this.#newSlab(bytes) * PLACES_PER_SLAB;
+    if (this.#end + bytes > this.#room) {
+      const isSmall = this.#isSmall && bytes <= MAX_SHARED_BYTES;
+      this.#fill(this.#newSlab(isSmall ? SLAB_BYTES : Math.max(MAPPED_BYTES, bytes)));
+    }
+    this.#end += bytes;
+    return this.#filling * PLACES_PER_SLAB + (this.#end - bytes) / ALIGNMENT;
+  }
+
+  get #isSmall(): boolean {
+    return this.slabBytes < SMALL_STORE.bytes && this.#slabs.length - this.#freeNumbers.length <= SMALL_STORE.slabs;
+  }
+
+  /** Further records go to this slab; 0: to a new one. */
+  #fill(number: number): void {
+    const full = this.#filling;
+    this.#filling = number;
+    this.#end = 0;
+    this.#room = this.#slabs[number]?.bytes.length ?? 0;
+    if (this.#slabs[full]?.usedBytes === 0) this.#leave(full);
+  }
+
+  #newSlab(length: number): number {
+    const isLarge = length === MAPPED_BYTES;
+    const bytes = (isLarge ? readySlabs.take?.() : undefined) ?? Buffer.allocUnsafeSlow(length);
+    const numbers = new DataView(bytes.buffer, bytes.byteOffset, length);
+    const slab = { memory: bytes.buffer, bytes, numbers, isLarge, countedBytes: 0, usedBytes: 0, isLeaving: false };
+    if (!isLarge) this.#count(slab, length);
     const number = this.#freeNumbers.pop() ?? this.#slabs.length;
-    this.#slabs[number] = {
-      memory: bytes.buffer,
-      bytes,
-      numbers: new DataView(bytes.buffer, bytes.byteOffset, length),
-      usedBytes,
-      isLeaving: false,
-    };
+    this.#slabs[number] = slab;
     return number;
+  }
+
+  #count(slab: Slab, bytes: number): void {
+    slab.countedBytes += bytes;
+    this.slabBytes += bytes;
   }
 
   /** Call this when the slab holds no version and never will again. */
@@ -145,7 +184,7 @@ export class Slabs {
     const [oldestReader = Number.POSITIVE_INFINITY] = this.#readers;
     const kept = this.#emptySlabs.findIndex(({ reader }) => reader >= oldestReader);
     for (const { number } of this.#emptySlabs.splice(0, kept === -1 ? this.#emptySlabs.length : kept)) {
-      this.slabBytes -= this.#slabs[number]?.bytes.length ?? 0;
+      this.slabBytes -= this.#slabs[number]?.countedBytes ?? 0;
       this.#slabs[number] = null;
       this.#freeNumbers.push(number);
     }

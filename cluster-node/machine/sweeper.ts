@@ -19,6 +19,9 @@ interface Cursor {
   readonly isDropping: boolean;
 }
 
+/** Moving so many bytes counts as examining one more version. */
+const BYTES_PER_VERSION = 1024;
+
 export class Sweeper {
   readonly #keys: OrderedMap<VersionRef>;
   readonly #versions: Versions;
@@ -30,6 +33,8 @@ export class Sweeper {
   #hasMoved = false;
   #walk: (() => MapEntry<VersionRef> | null) | null = null;
   #place: Cursor | null = null;
+  /** Versions that the present step may still examine. */
+  #left = 0;
 
   constructor(keys: OrderedMap<VersionRef>, versions: Versions, index: RevisionIndex) {
     this.#index = index;
@@ -42,7 +47,7 @@ export class Sweeper {
    */
   step(horizon: number, maxVersions: number): boolean {
     const sortedBefore = this.#index.sorted;
-    for (let left = maxVersions; left > this.#index.sorted - sortedBefore; left--) {
+    for (this.#left = maxVersions; this.#left > this.#index.sorted - sortedBefore; this.#left--) {
       if (this.#pass === 'none' && !this.#beginNext(horizon)) return false;
       this.#place ??= this.#nextKey();
       if (this.#place === null) this.#endPass();
@@ -111,6 +116,7 @@ export class Sweeper {
     if (versions.slabs.shouldMove(version)) {
       if (!this.#isStillThere(place)) return this.#again(place);
       moved = versions.copy(version);
+      this.#left -= Math.floor(versions.valueBytes(version) / BYTES_PER_VERSION);
       this.#replace(place, moved);
     }
     return placeAt(place, { newer: moved, version: versions.previous(moved), isDropping: false });

@@ -166,3 +166,22 @@ test('a small version costs 24 bytes besides key and value', () => {
   put(store, 'sixteen letters.', 256);
   expect(store.held.versionBytes - store.held.unusedBytes).toBe(24 + 16 + 256);
 });
+
+test('a large store counts what it has filled, and closes the gaps in its large slabs in short steps', () => {
+  const store = new Store();
+  for (let number = 0; number < 500; number++) put(store, `${number % 2} ${number}`, 100_000);
+  const full = store.held.versionBytes;
+  expect(full / 50_000_000).toBeCloseTo(1, 1);
+  const memoryOfLast = () => store.versions.value(store.latest(Buffer.from('1 499'))).buffer;
+  const last = memoryOfLast();
+  expect(last.byteLength).toBe(32 * 2 ** 20);
+  atOnce(store.deleteRange({ key: Buffer.from('0'), rangeEnd: Buffer.from('1') }));
+  store.compact(store.commit());
+  const before = read(store);
+  let steps = 0;
+  for (; store.sweep(1000); steps++) expect(store.held.versionBytes).toBeLessThanOrEqual(full);
+  expect(steps).toBeGreaterThan(15);
+  expect(store.held.versionBytes / full).toBeLessThan(0.55);
+  expect(memoryOfLast() === last).toBe(false);
+  expect(read(store)).toEqual(before);
+});

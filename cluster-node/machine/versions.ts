@@ -1,6 +1,6 @@
 /**
  * The versions of the store's keys, each linked to the one before it. A version is not an object but a record in a slab
- * of 256 KiB, identified by a number that encodes its position, so the garbage collector never visits versions. Numbers
+ * (slabs.ts), identified by a number that encodes its position, so the garbage collector never visits versions. Numbers
  * are little-endian, and a record begins at a multiple of eight.
  *
  * A record is a head, the key, and the value. A deletion has no value, and 0 as its create revision and version. The

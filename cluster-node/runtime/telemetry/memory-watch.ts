@@ -6,6 +6,7 @@
 import { getHeapStatistics } from 'node:v8';
 import { formatBytes } from '../../contract/wording.ts';
 import type { Held } from '../../machine/held.ts';
+import { MemoryReturn } from '../process/memory-return.ts';
 import { type HostMemory, readHostMemory } from './host-memory.ts';
 
 const MIB = 2 ** 20;
@@ -40,16 +41,20 @@ export class MemoryWatch {
   quotaBytes: number | null = null;
   readonly #options: MemoryWatchOptions;
   readonly #readLimits: () => MemoryLimits;
+  readonly #unused: MemoryReturn | null;
   #toldAtMs = 0;
   #known: { readonly limits: MemoryLimits; readonly atMs: number } | null = null;
 
-  constructor(options: MemoryWatchOptions, readLimits = limitsOfProcess) {
+  /** Without `readLimits` it watches this process, and also returns its unused memory. */
+  constructor(options: MemoryWatchOptions, readLimits?: () => MemoryLimits) {
     this.#options = options;
-    this.#readLimits = readLimits;
+    this.#readLimits = readLimits ?? limitsOfProcess;
+    this.#unused = readLimits ? null : new MemoryReturn();
   }
 
   /** Call this often; `nowMs` is monotonic. */
   look(held: Pick<Held, 'keys' | 'versions' | 'heapBytes' | 'totalBytes'>, nowMs: number): void {
+    this.#unused?.look(held.totalBytes, nowMs);
     const { heapBytes, machineBytes, takenBytes } = this.#limitsAt(nowMs);
     const { quotaBytes: chosen = Number.POSITIVE_INFINITY, onChange } = this.#options;
     const ofHost = Math.max(STORE_RATIO * (machineBytes - takenBytes - OWN_BYTES), LEAST_RATIO * machineBytes);

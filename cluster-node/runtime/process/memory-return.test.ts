@@ -1,0 +1,36 @@
+import { expect, test } from 'vitest';
+import { MemoryReturn } from './memory-return.ts';
+
+/** Returns a function that lets time pass, and tells what the process was asked meanwhile. Sizes are in MiB. */
+function node() {
+  const now = { ms: 0, cpuMs: 0, resident: 0 };
+  const asked: string[] = [];
+  const memory = new MemoryReturn({
+    residentBytes: () => now.resident * 2 ** 20,
+    cpuMs: () => now.cpuMs,
+    collect: () => asked.push('collect'),
+    setSaving: (isSaving) => asked.push(isSaving ? 'save' : 'speed'),
+  });
+  return (seconds: number, { store, resident, load }: { store: number; resident: number; load: number }) => {
+    for (let second = 0; second < seconds; second++) {
+      Object.assign(now, { ms: now.ms + 1000, cpuMs: now.cpuMs + load * 1000, resident });
+      memory.look(store * 2 ** 20, now.ms);
+    }
+    return asked.splice(0);
+  };
+}
+
+test('a busy node collects once when its store has shrunk, and keeps its heap', () => {
+  const pass = node();
+  expect(pass(60, { store: 600, resident: 900, load: 1 })).toEqual([]);
+  expect(pass(60, { store: 595, resident: 900, load: 1 })).toEqual([]);
+  expect(pass(60, { store: 300, resident: 900, load: 1 })).toEqual(['collect']);
+});
+
+test('a calm node shrinks its heap once, even in vain, and stops when work comes', () => {
+  const pass = node();
+  expect(pass(60, { store: 600, resident: 710, load: 0 })).toEqual([]);
+  expect(pass(600, { store: 600, resident: 800, load: 0 })).toEqual(['save', 'collect', 'speed']);
+  expect(pass(2, { store: 600, resident: 900, load: 0 })).toEqual(['save', 'collect']);
+  expect(pass(2, { store: 600, resident: 900, load: 1 })).toEqual(['speed']);
+});

@@ -1,0 +1,93 @@
+/**
+ * Returns memory to the system. V8 frees a slab only in a full collection, which a calm node may not see for hours, and
+ * it keeps a young generation of up to 128 MiB after a burst of requests.
+ */
+import { setFlagsFromString } from 'node:v8';
+import { measureMemory } from 'node:vm';
+
+const MIB = 2 ** 20;
+const LOOK_MS = 2000;
+/** A node is calm after it has used less than this share of a core for so long. */
+const CALM = { load: 0.25, ms: 6000 };
+/** V8 shrinks its heap eight seconds after a full collection. */
+const SHRINK_MS = 12_000;
+/** The wait after an attempt that work has cut short. */
+const REST_MS = 60_000;
+/** What a node needs besides its store when it has just started. */
+const OWN_BYTES = 112 * MIB;
+/** Less is not worth a collection. */
+const WORTH = { bytes: 16 * MIB, ofStore: 1 / 32 };
+
+export interface ProcessMemory {
+  residentBytes(): number;
+  cpuMs(): number;
+  /** Begins a full collection, which runs beside the other work. */
+  collect(): void;
+  /** Whether V8 prefers a small heap to speed. */
+  setSaving(isSaving: boolean): void;
+}
+
+const ownProcess: ProcessMemory = {
+  residentBytes: () => process.memoryUsage.rss(),
+  cpuMs: () => (process.cpuUsage().user + process.cpuUsage().system) / 1000,
+  // Unlike `gc()`, this marks the heap in steps.
+  collect: () => void measureMemory({ execution: 'eager' }).catch(() => undefined),
+  setSaving: (isSaving) => setFlagsFromString(isSaving ? '--memory-saver-mode' : '--no-memory-saver-mode'),
+};
+
+export class MemoryReturn {
+  readonly #process: ProcessMemory;
+  #looked = { atMs: 0, cpuMs: 0 };
+  #busyAtMs = 0;
+  /** The largest size of the store since the last collection. */
+  #peakBytes = 0;
+  /** The memory besides the store that shrinking has not returned. */
+  #ownBytes = OWN_BYTES;
+  #restsUntilMs = 0;
+  #savesUntilMs: number | null = null;
+
+  constructor(memory = ownProcess) {
+    this.#process = memory;
+  }
+
+  /** Call this often; `nowMs` is monotonic. */
+  look(storeBytes: number, nowMs: number): void {
+    this.#peakBytes = Math.max(this.#peakBytes, storeBytes);
+    const before = this.#looked;
+    if (nowMs - before.atMs < LOOK_MS) return;
+    this.#looked = { atMs: nowMs, cpuMs: this.#process.cpuMs() };
+    if (this.#looked.cpuMs - before.cpuMs > CALM.load * (nowMs - before.atMs)) this.#busyAtMs = nowMs;
+    const worthBytes = Math.max(WORTH.bytes, storeBytes * WORTH.ofStore);
+    const isShrinking = this.#beginsToShrink({ storeBytes, worthBytes }, nowMs);
+    if (!isShrinking && this.#peakBytes - storeBytes < worthBytes) return;
+    this.#peakBytes = storeBytes;
+    this.#process.collect();
+  }
+
+  #beginsToShrink({ storeBytes, worthBytes }: { storeBytes: number; worthBytes: number }, nowMs: number): boolean {
+    const ownBytes = this.#residentBytes() - storeBytes;
+    const isCalm = nowMs - this.#busyAtMs >= CALM.ms;
+    if (this.#savesUntilMs !== null) {
+      if (isCalm && nowMs < this.#savesUntilMs) return false;
+      this.#savesUntilMs = null;
+      if (isCalm) this.#ownBytes = ownBytes;
+      // The collection of a large heap looks like work itself, and must not repeat at once.
+      else this.#restsUntilMs = nowMs + REST_MS;
+      this.#process.setSaving(false);
+    }
+    this.#ownBytes = Math.max(OWN_BYTES, Math.min(this.#ownBytes, ownBytes));
+    if (!isCalm || nowMs < this.#restsUntilMs || ownBytes < this.#ownBytes + worthBytes) return false;
+    this.#savesUntilMs = nowMs + SHRINK_MS;
+    this.#process.setSaving(true);
+    return true;
+  }
+
+  /** 0 while the process has no file descriptor to read it with. */
+  #residentBytes(): number {
+    try {
+      return this.#process.residentBytes();
+    } catch {
+      return 0;
+    }
+  }
+}
