@@ -1,5 +1,6 @@
 /** `synod-node run`: the process around a node. It ends on SIGTERM, or when continuing would be unsafe. */
 import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { exitReasonOf, type NodeExitCode, nodeExitCodes } from './contract/exit-codes.ts';
 import { nodeLayout } from './contract/host-layout.ts';
@@ -9,6 +10,7 @@ import { InjectedDiskError } from './storage/disk-gate.ts';
 import { downtimePathOf } from './supervisor/downtime-note.ts';
 import { startNode } from './start-node.ts';
 import { type Exit, exitForConfig, exitForDisk, exitForStart } from './exits.ts';
+import { keepCompiled } from './runtime/process/compiled-code.ts';
 import { createLogger } from './runtime/process/logger.ts';
 import { ConfigError, type LoadedConfig, loadConfig } from './runtime/birth/load-config.ts';
 import { rehearseElections } from './runtime/birth/rehearsal.ts';
@@ -31,12 +33,23 @@ const EARLY_COMPILING = ['--invocation-count-for-maglev=100', '--invocation-coun
 const RARE_FULL_COLLECTIONS = '--heap-growing-percent=300';
 /** Once a flag has changed, V8 rejects the code that Node brings compiled. So the log's thread should have loaded by then. */
 const LOADED_AFTER_MS = 1000;
+/** The real election and the clients that have waited come first. */
+const REHEARSE_AFTER_MS = 1500;
+
+function tuneV8(flags: readonly string[]): void {
+  void keepCompiled();
+  for (const flag of flags) setFlagsFromString(flag);
+}
 
 /** Resolves with the exit code once the node has stopped on request. When the node cannot continue, this ends the process itself. */
 export async function runNode(configPath: string): Promise<number> {
   process.umask(0o077);
-  setTimeout(() => setFlagsFromString(RARE_FULL_COLLECTIONS), LOADED_AFTER_MS).unref();
+  setTimeout(() => tuneV8([RARE_FULL_COLLECTIONS]), LOADED_AFTER_MS).unref();
   const logger = createLogger();
+  // Node would print these as plain text. Experimental calls are no news: the runtime is shipped with the program.
+  process.removeAllListeners('warning').on('warning', (err) => {
+    if (err.name !== 'ExperimentalWarning') logger.warn({ err }, 'a warning of the runtime');
+  });
   let loaded: LoadedConfig;
   try {
     loaded = loadConfig(configPath);
@@ -102,12 +115,12 @@ export async function runNode(configPath: string): Promise<number> {
   // An interrupted start leaves no more behind than a crash does, and the next start handles that.
   const node = await Promise.race([starting, stopAsked.then(() => null)]);
   if (node !== null) {
-    for (const option of EARLY_COMPILING) setFlagsFromString(option);
+    tuneV8(EARLY_COMPILING);
     serviceManager.ready();
     void downtime.crashWhenDue();
-    rehearseElections().catch((error: unknown) =>
-      nodeLogger.warn({ err: error }, 'the rehearsal of an election failed'),
-    );
+    sleep(REHEARSE_AFTER_MS, null, { ref: false })
+      .then(rehearseElections)
+      .catch((error: unknown) => nodeLogger.warn({ err: error }, 'the rehearsal of an election failed'));
   }
   const signal = await stopAsked;
   serviceManager.stopping();

@@ -55,6 +55,8 @@ export const nodeLayout = {
   maintenance: 'maintenance.json',
   /** The drives that the node knows, with their baselines. It is next to `birth` in both places. */
   drives: 'drives.json',
+  /** What V8 compiled at an earlier start. It is next to `birth` in both places. */
+  compiled: 'compiled.cache',
   tlsDir: 'tls',
   dataDir: 'data',
   logFile: 'log/node.log',

@@ -18,6 +18,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type BuildOptions, build } from 'esbuild';
 import { clusterFileJsonSchema } from '../contract/cluster-file-format.ts';
+import { withLoader } from './node-program.ts';
 import { refuseTestCode } from './refuse-test-code.ts';
 import { freshnessFile, sourcesDigest } from './sources.js';
 
@@ -77,24 +78,26 @@ const cjs = (entry: string, outfile: string): BuildOptions => ({
 const nodeProgram: BuildOptions = {
   ...cjs('cluster-node/cli.ts', 'dist/node/synod-node.cjs'),
   banner: { js: "'use strict';\nconst { Buffer, performance } = globalThis;" },
+  // The loader runs it as a script, which has only `require`.
+  supported: { 'dynamic-import': false },
 };
 
 /**
  * esbuild leaves other characters in comments and patterns. With a single one, V8 keeps the whole file in two bytes a
  * character, and an agent's start takes a fifth longer.
  */
-async function buildInAscii(options: BuildOptions): Promise<void> {
+async function buildInAscii(options: BuildOptions, wrap = async (text: string) => text): Promise<void> {
   const { outputFiles } = await build({ ...options, write: false });
   const escape = (unit: string) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
   for (const { path, text } of outputFiles) {
     mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, text.replaceAll(/[\u0080-\uffff]/g, escape));
+    writeFileSync(path, (await wrap(text)).replaceAll(/[\u0080-\uffff]/g, escape));
   }
 }
 
 async function buildProcesses(): Promise<void> {
   await Promise.all([
-    buildInAscii(nodeProgram),
+    buildInAscii(nodeProgram, (text) => withLoader(text, shared)),
     buildInAscii(commandLine),
     build(esm('electron/engine/lab/server-main.ts', 'dist/lab/server.js')),
     build(esm('electron/engine/telemetry/store/thread-main.ts', 'dist/history/thread.js')),

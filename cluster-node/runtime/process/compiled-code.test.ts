@@ -1,0 +1,31 @@
+import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { compileProgram, keepCompiled } from './compiled-code.ts';
+
+test('kept code is used only if it is intact, of this program, and nobody else could write it', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'synod-compiled-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const [config, kept] = [join(folder, 'config.json'), join(folder, 'compiled.cache')];
+  writeFileSync(config, '{}');
+  const start = async (source: string) => {
+    const script = compileProgram(source, ['run', '--config', config], 'program');
+    await keepCompiled();
+    return `${script.runInThisContext()} ${script.cachedDataRejected === undefined ? 'compiled' : 'kept'}`;
+  };
+  expect([await start('1 + 1'), await start('1 + 1'), await start('1 + 2')]).toEqual([
+    '2 compiled',
+    '2 kept',
+    '3 compiled',
+  ]);
+  const flaws = [
+    () => writeFileSync(kept, readFileSync(kept).fill(0xff, 60, 70)),
+    () => writeFileSync(kept, ''),
+    () => chmodSync(kept, 0o666),
+  ];
+  for (const flaw of flaws) {
+    flaw();
+    expect([await start('1 + 2'), await start('1 + 2')]).toEqual(['3 compiled', '3 kept']);
+  }
+});
