@@ -24,21 +24,24 @@ import { KnownDisks } from './runtime/members/known-disks.ts';
 import type { LoadedConfig } from './runtime/birth/load-config.ts';
 import { Membership } from './runtime/members/membership.ts';
 import { LargeWrites } from './runtime/state/large-writes.ts';
+import { checkLate } from './runtime/state/late-check.ts';
 import { LogNotes } from './runtime/state/log-notes.ts';
 import { enterQuarantine } from './runtime/state/quarantine.ts';
 import { retainedSlots } from './runtime/state/retained-slots.ts';
-import { recoverNode } from './runtime/birth/recover.ts';
+import { recoverNode, WholeLogNeededError } from './runtime/birth/recover.ts';
 import { StateAudit } from './runtime/state/state-audit.ts';
 import { NodeMeters } from './runtime/telemetry/sample.ts';
 import { plantSeed, refuseLessThanSeed } from './runtime/birth/seed.ts';
 import { type InstalledState, Snapshots } from './runtime/state/snapshots.ts';
-import { type EntryDamagedError, isNoSpace } from './storage/errors.ts';
-import { dropFetched, openSnapshotStore } from './storage/snapshot-store.ts';
-import { openStorage } from './storage/storage.ts';
+import { type EntryDamagedError, isNoSpace, LogClosedError } from './storage/errors.ts';
+import { dropFetched, newestSnapshotSlot, openSnapshotStore } from './storage/snapshot-store.ts';
+import { openStorage, type StorageOptions } from './storage/storage.ts';
 import { noteSuperseded, refuseSuperseded, SupersededError } from './storage/superseded.ts';
 import type { SystemError } from './contract/system-error.ts';
 
 const FETCH_AGAIN_MS = 1000;
+/** The election and the clients that have waited come first. */
+const CHECK_AFTER_MS = 3000;
 
 export interface ProcessHooks {
   readonly logger: Logger;
@@ -83,7 +86,7 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNo
   followCertificates(loaded, { alarms, logger });
   void new AddressWatch([self.address, loaded.listen.peer, loaded.listen.client], alarms).follow();
   const diskEvents: DiskEvents = new EventEmitter();
-  const storage = await openStorage({
+  const folder: StorageOptions = {
     dataDir,
     birthPath,
     identity: { clusterId: generationIdOf(config), nodeId: config.nodeId, memberSlot: self.memberSlot },
@@ -92,7 +95,8 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNo
       onStalled: (isStalled, error) => void diskEvents.emit('stalled', isStalled, error),
       onFatal: onDiskFailed,
     },
-  });
+  };
+  let storage = await openStorage({ ...folder, snapshotSlot: await newestSnapshotSlot(dataDir) });
   const recorder = new Recorder({ dataDir, logger });
   await recorder.begin();
   process.once('exit', (exitCode) => recorder.end(exitCode, hooks.fatalError?.()));
@@ -111,7 +115,12 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNo
   let node: SynodNode;
   try {
     await admin.listen();
-    const parts = await prepare(first, hooks, progress);
+    const parts = await prepare(first, hooks, progress).catch(async (error: unknown) => {
+      if (!(error instanceof WholeLogNeededError)) throw error;
+      await storage.close();
+      storage = await openStorage(folder);
+      return prepare({ ...first, storage }, hooks, progress);
+    });
     const drives = { source: driveSource(), keptPath: loaded.drivesPath, nowMs: () => performance.now() };
     node = new SynodNode({ ...parts, host: new HostWatch({ ...drives, recorder, logger }) });
   } catch (error) {
@@ -218,6 +227,11 @@ async function prepare(
     const end = () => hooks.onSuperseded(new SupersededError(generationId));
     void noteSuperseded(dataDir, generationId).then(end, end);
   };
+  const { newestSlot } = snapshots;
+  if (newestSlot > 0)
+    void sleep(CHECK_AFTER_MS, null, { ref: false })
+      .then(() => checkLate(newestSlot, { ...first, store, snapshots, onStateDiverged }))
+      .catch((error: unknown) => error instanceof LogClosedError || hooks.onDiskFailed(error));
   const largeWrites = new LargeWrites(dataDir, logger);
   largeWrites.look(recovered.machine);
   const duties = new DutiesWatch(loaded.dutiesPath, logger);

@@ -121,13 +121,8 @@ export class KeyValueMachine {
     rule?: SnapshotRule,
   ): Promise<KeyValueMachine> {
     const machine = new KeyValueMachine(rule);
-    const parts = {
-      store: machine.#store,
-      sessions: machine.#sessions,
-      schedule: machine.#schedule,
-      admin: machine.admin,
-    };
-    machine.#appliedUpTo = await restoreParts(parts, chunks);
+    const parts = { store: machine.#store, sessions: machine.#sessions, schedule: machine.#schedule };
+    machine.#appliedUpTo = await restoreParts({ ...parts, admin: machine.admin }, chunks);
     return machine;
   }
 
@@ -266,6 +261,10 @@ export class KeyValueMachine {
   /** Whether a snapshot is due at `appliedUpTo`, as on every node at this slot. */
   get isSnapshotDue(): boolean {
     return this.#schedule.isDue(this.#appliedUpTo, this.#store.storedBytes);
+  }
+
+  get isExtraSnapshotDue(): boolean {
+    return this.#schedule.isExtraDue(this.#appliedUpTo, this.#store.storedBytes);
   }
 
   /** Whether earlier releases take that snapshot too. */

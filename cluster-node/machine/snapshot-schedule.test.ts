@@ -54,3 +54,10 @@ test('very large entries get a snapshot whenever the log has grown by 256 MiB, o
 test('a node that starts from one of those snapshots takes the same ones as the others', () => {
   expect(afterLargeEntries(() => 20, 52)).toEqual(afterLargeEntries(() => 20));
 });
+
+test('only a small machine gets extra snapshots, the smaller the more', () => {
+  const schedule = new SnapshotSchedule(defaultSnapshotRule);
+  const extrasAt = (mib: number) =>
+    Array.from({ length: 70 }, (_, at) => at).filter((at) => schedule.isExtraDue(at * 1024, mib * 2 ** 20));
+  expect([1, 30, 64, 65].map(extrasAt)).toEqual([[16, 32, 48, 64], [32, 64], [64], []]);
+});

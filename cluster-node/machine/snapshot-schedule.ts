@@ -13,14 +13,14 @@ import type { Slot } from '../contract/ballot.ts';
 export const AGREED_SLOT_INTERVAL = 1024;
 
 /** Executing one slot takes at least as long as loading this many bytes of a snapshot. */
-export const SLOT_COST_BYTES = 512;
-/**
- * The shortest distance of the snapshots in between. Executing this many small entries takes less than a node's start,
- * and values of 256 bytes or more fill the rule of bytes first, so their puts pay for no further snapshot.
- */
+const SLOT_COST_BYTES = 512;
+/** The shortest distance of the snapshots in between. Values of 256 bytes or more fill the rule of bytes first. */
 const MIN_SLOTS_BETWEEN = 128 * AGREED_SLOT_INTERVAL;
 /** Their shortest distance in bytes of the log. Only entries above 256 KiB reach it before an agreed slot. */
 const MIN_BYTES_BETWEEN = 256 * 1024 * 1024;
+
+/** Extra snapshots: their shortest and longest distance in slots, and what they may write for each slot. */
+const EXTRA = { minSlots: 16 * AGREED_SLOT_INTERVAL, maxSlots: 64 * AGREED_SLOT_INTERVAL, bytesPerSlot: 1024 };
 
 /** The same on all nodes of a cluster. */
 export interface SnapshotRule {
@@ -71,6 +71,14 @@ export class SnapshotSchedule {
       return true;
     if (slot === 0 || slotsSince % MIN_SLOTS_BETWEEN !== 0) return false;
     return slotsSince % distance(MIN_SLOTS_BETWEEN, storedBytes / SLOT_COST_BYTES) === 0;
+  }
+
+  /** A small machine is quickly written, so it gets extra snapshots that keep the replay short. They trim no log. */
+  isExtraDue(slot: Slot, storedBytes: number): boolean {
+    const slotsSince = slot - this.#lastDueSlot;
+    if (slotsSince === 0 || slotsSince % EXTRA.minSlots !== 0) return false;
+    const between = distance(EXTRA.minSlots, storedBytes / EXTRA.bytesPerSlot);
+    return between <= EXTRA.maxSlots && slotsSince % between === 0;
   }
 
   get state(): SnapshotScheduleState {

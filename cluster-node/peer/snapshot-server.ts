@@ -12,7 +12,7 @@ import { decodeSnapshotFrame, encodeChunkHead, encodeSnapshotFrame, type Snapsho
 const CHUNK_BYTES = 128 * 1024;
 /** Each read waits for a turn of a busy event loop, so it serves several chunks. */
 const PIECE_BYTES = 8 * CHUNK_BYTES;
-const BYTES_PER_SECOND = 128 * 1024 * 1024;
+const BYTES_PER_SECOND = 512 * 1024 * 1024;
 /** So much is sent before pacing begins. A small state then arrives at the speed of the link. */
 const UNPACED_BYTES = 64 * 1024 * 1024;
 /** Timeout for a receiver that reads nothing: it is dead or its disk is full. */

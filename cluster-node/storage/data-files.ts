@@ -98,6 +98,7 @@ export class DataFiles {
   async close(): Promise<void> {
     await this.#folder.close();
     this.#lock?.release();
+    this.#lock = null;
   }
 
   /** A second folder beside one that was only moved would leave two that claim to be this node's. */

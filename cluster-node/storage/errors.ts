@@ -8,6 +8,9 @@ export class DataDamagedError extends Error {
   override readonly name = 'DataDamagedError';
 }
 
+/** Every CRC of a snapshot matches, but not its SHA-256. So a state that was built from it is in doubt. */
+export class SnapshotDigestError extends DataDamagedError {}
+
 /** The folder belongs to another node or cluster, or is not what the configuration says. */
 export class DataMismatchError extends Error {
   override readonly name = 'DataMismatchError';

@@ -24,6 +24,7 @@ export class HeldReader {
   readonly #segments: SegmentReader;
   /** Slots that were lost at startup. Used only for slots that have no newer record. */
   readonly #lost: ReadonlyMap<Slot, Ballot | null>;
+  readonly #reach: (slot: Slot) => Promise<void>;
   /** Reads share one window, so they run one after another. */
   #last: Promise<unknown> = Promise.resolve();
 
@@ -32,7 +33,10 @@ export class HeldReader {
     readonly index: EntryIndex;
     readonly salt: number;
     readonly faulty: readonly FaultySlot[];
+    /** Resolves when the index has all entries from this slot on. */
+    readonly reach: (slot: Slot) => Promise<void>;
   }) {
+    this.#reach = options.reach;
     this.#index = options.index;
     this.#salt = options.salt;
     this.#segments = new SegmentReader({ ...options, windowBytes: READ_BYTES });
@@ -42,6 +46,7 @@ export class HeldReader {
   /** Both bounds are inclusive. The result is ascending and omits empty and trimmed slots. */
   window({ fromSlot, upToSlot }: { readonly fromSlot: Slot; readonly upToSlot: Slot }): Promise<HeldSlot[]> {
     return this.#inTurn(async () => {
+      await this.#reach(fromSlot);
       // Locate all entries before reading, so that an entry written meanwhile is not looked up in stale buffered bytes.
       const found = [];
       for (let slot = Math.max(fromSlot, this.#index.firstSlot); slot <= upToSlot; slot++)
@@ -58,6 +63,7 @@ export class HeldReader {
   /** The whole entry, verified; null if the slot is empty or trimmed. */
   entry(slot: Slot): Promise<Entry | Faulty | null> {
     return this.#inTurn(async () => {
+      await this.#reach(slot);
       const place = this.#index.find(slot);
       if (place === null) return slot < this.#index.firstSlot ? null : this.#lostIn(slot);
       return this.#unlessTrimmed(slot, async () => {

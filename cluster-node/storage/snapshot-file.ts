@@ -12,7 +12,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 import type { Slot } from '../contract/ballot.ts';
 import { SNAPSHOT_FILE_FORMAT, SNAPSHOT_MAGIC, SNAPSHOT_PREAMBLE_BYTES } from '../contract/snapshot-preamble.ts';
-import { DataDamagedError } from './errors.ts';
+import { DataDamagedError, SnapshotDigestError } from './errors.ts';
 import { readFully } from './files.ts';
 import { readSafeInteger, writeSafeInteger } from './safe-integer.ts';
 
@@ -129,19 +129,29 @@ export class SnapshotEncoder {
   }
 }
 
+export interface ReadOptions {
+  /** A chunk is valid only until the next is requested. */
+  readonly reusesMemory?: boolean;
+  /** Checks the CRCs only. The SHA-256 takes as long as building the state does. */
+  readonly skipsDigest?: boolean;
+  /** For a file that still grows: resolves when it has this many bytes, or will get no more. */
+  readonly arrived?: (bytes: number) => Promise<void>;
+}
+
 /**
  * Yields the machine's stream and returns the file's description. Throws DataDamagedError at the first failed check.
- * The data is not verified until the end is reached. With `reusesMemory`, a chunk is valid until the next is requested.
+ * The data is not verified until the end is reached.
  */
 export async function* readSnapshotFile(
   path: string,
-  { reusesMemory = false } = {},
+  options: ReadOptions = {},
 ): AsyncGenerator<Uint8Array, SnapshotInfo, void> {
+  await options.arrived?.(PREAMBLE_BYTES + MAX_HEADER_BYTES);
   const handle = await open(path, 'r');
   try {
     const { header, bytes: headerBytes } = await readHeader(handle, path);
-    const hash = createHash('sha256');
-    const ahead = new ReadAhead(handle, headerBytes, reusesMemory);
+    const hash = options.skipsDigest ? null : createHash('sha256');
+    const ahead = new ReadAhead(handle, headerBytes, options);
     let offset = headerBytes;
     let machineBytes = 0;
     for (let index = 0; ; index++) {
@@ -149,14 +159,14 @@ export async function* readSnapshotFile(
       if (present.length < CHUNK_HEADER_BYTES) throw damaged(path, `it ends at byte ${offset + present.length}`);
       const length = present.readUInt32LE(0);
       if (length === 0) {
-        checkTrailer(path, present, { machineBytes, sha256: hash.digest() });
+        checkTrailer(path, present, { machineBytes, sha256: hash?.digest() });
         const sha256 = present.toString('hex', 16, TRAILER_BYTES);
         return { ...header, sha256, machineBytes, fileBytes: offset + TRAILER_BYTES };
       }
       const chunk = present.subarray(CHUNK_HEADER_BYTES, CHUNK_HEADER_BYTES + length);
       if (length > CHUNK_BYTES || chunk.length < length || crc32(chunk, index) !== present.readUInt32LE(4))
         throw damaged(path, `chunk ${index} at byte ${offset} does not check`);
-      hash.update(chunk);
+      hash?.update(chunk);
       machineBytes += length;
       offset += CHUNK_HEADER_BYTES + length;
       yield chunk;
@@ -169,12 +179,12 @@ export async function* readSnapshotFile(
 /** Reads the file in large pieces, the next one while the last is worked on. */
 class ReadAhead {
   readonly #handle: FileHandle;
-  readonly #reusesMemory: boolean;
+  readonly #options: ReadOptions;
   #piece: { start: number; bytes: Buffer; isLast: boolean } = { start: 0, bytes: Buffer.alloc(0), isLast: false };
   #next: { readonly start: number; readonly bytes: Promise<Buffer> };
 
-  constructor(handle: FileHandle, start: number, reusesMemory: boolean) {
-    this.#reusesMemory = reusesMemory;
+  constructor(handle: FileHandle, start: number, options: ReadOptions) {
+    this.#options = options;
     this.#handle = handle;
     this.#next = this.#read(start);
   }
@@ -187,7 +197,7 @@ class ReadAhead {
       if (this.#next.start !== offset) this.#next = this.#read(offset);
       const fresh = await this.#next.bytes;
       this.#piece = { start: offset, bytes: fresh, isLast: fresh.length < PIECE_BYTES };
-      const spare = this.#reusesMemory && bytes.length === PIECE_BYTES ? bytes : undefined;
+      const spare = this.#options.reusesMemory && bytes.length === PIECE_BYTES ? bytes : undefined;
       if (!this.#piece.isLast) this.#next = this.#read(offset + PIECE_BYTES, spare);
     }
     const from = offset - this.#piece.start;
@@ -198,7 +208,9 @@ class ReadAhead {
     start: number,
     piece: Buffer = Buffer.allocUnsafeSlow(PIECE_BYTES),
   ): { readonly start: number; readonly bytes: Promise<Buffer> } {
-    const bytes = readFully(this.#handle, piece, start).then((length) => piece.subarray(0, length));
+    const bytes = Promise.resolve(this.#options.arrived?.(start + PIECE_BYTES))
+      .then(() => readFully(this.#handle, piece, start))
+      .then((length) => piece.subarray(0, length));
     // A failure surfaces only if somebody awaits these bytes.
     bytes.catch(() => undefined);
     return { start, bytes };
@@ -226,10 +238,14 @@ export interface BuiltSnapshot<T> {
 }
 
 /** Verifies the file and runs `build` in one pass. Throws DataDamagedError, and the system's errors. */
-export async function buildFromSnapshotFile<T>(path: string, build: BuildFromSnapshot<T>): Promise<BuiltSnapshot<T>> {
+export async function buildFromSnapshotFile<T>(
+  path: string,
+  build: BuildFromSnapshot<T>,
+  options: ReadOptions,
+): Promise<BuiltSnapshot<T>> {
   let found: SnapshotInfo | null = null;
   async function* read(): AsyncGenerator<Uint8Array, void, void> {
-    found = yield* readSnapshotFile(path, { reusesMemory: true });
+    found = yield* readSnapshotFile(path, { ...options, reusesMemory: true });
   }
   const whole = () => {
     if (found === null) throw new Error('it was not read to its end');
@@ -245,11 +261,12 @@ export async function buildFromSnapshotFile<T>(path: string, build: BuildFromSna
   }
 }
 
-function checkTrailer(path: string, bytes: Buffer, read: { machineBytes: number; sha256: Buffer }): void {
+function checkTrailer(path: string, bytes: Buffer, read: { machineBytes: number; sha256: Buffer | undefined }): void {
   if (bytes.length !== TRAILER_BYTES) throw damaged(path, 'it does not end where its trailer does');
   if (crc32(bytes.subarray(8)) !== bytes.readUInt32LE(4)) throw damaged(path, 'its trailer does not check');
-  if (readSafeInteger(bytes, 8) !== read.machineBytes || !bytes.subarray(16).equals(read.sha256))
-    throw damaged(path, 'its content is not what was written');
+  if (readSafeInteger(bytes, 8) !== read.machineBytes) throw damaged(path, 'its content is not what was written');
+  if (read.sha256?.equals(bytes.subarray(16)) === false)
+    throw new SnapshotDigestError(`the snapshot ${path} cannot be used: its content is not what was written`);
 }
 
 async function readHeader(handle: FileHandle, path: string): Promise<{ header: SnapshotHeader; bytes: number }> {

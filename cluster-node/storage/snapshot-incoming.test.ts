@@ -26,7 +26,12 @@ async function receivedWithFailing(call: 'datasync' | 'sync') {
 
 test.for(['datasync', 'sync'] as const)('a complete file whose %s failed is not resumed', async (call) => {
   const { store, incoming } = await receivedWithFailing(call);
-  await expect(store.accept(incoming, async () => null)).rejects.toThrow(SnapshotFailedError);
+  await expect(
+    store.accept(
+      incoming,
+      incoming.follow(async () => null),
+    ),
+  ).rejects.toThrow(SnapshotFailedError);
   expect(await store.begunSlot()).toBe(0);
 });
 

@@ -30,6 +30,9 @@ export class IncomingSnapshot {
   /** The latest sync, which runs while the next bytes arrive. */
   #syncing: Promise<void> = Promise.resolve();
   #givenUpBecause: string | null = null;
+  #isClosed = false;
+  /** Resolves when the file grows or is closed. */
+  #change = Promise.withResolvers<void>();
 
   private constructor(parts: {
     offered: OfferedSnapshot;
@@ -97,22 +100,36 @@ export class IncomingSnapshot {
       throw new SnapshotFailedError(text, { cause });
     }
     this.#offset += bytes;
+    this.#change.resolve();
+    this.#change = Promise.withResolvers();
     return true;
   }
 
+  /** Verifies and builds what is here, and the rest as it arrives. The result is for `finish`. */
+  follow<T>(build: BuildFromSnapshot<T>): Promise<BuiltSnapshot<T>> {
+    const arrived = async (bytes: number) => {
+      while (this.#offset < bytes && !this.isComplete && !this.#isClosed) await this.#change.promise;
+      if (this.#isClosed) throw new Error('the transfer has ended');
+    };
+    const building = buildFromSnapshotFile(this.#partial, build, { arrived });
+    // Nobody awaits it if the transfer is interrupted.
+    building.catch(() => undefined);
+    return building;
+  }
+
   /**
-   * Verifies the file while `build` reads it, and durably makes it a snapshot of this node. Throws DataDamagedError and
+   * Waits for `follow`, and durably makes the file a snapshot of this node. Throws DataDamagedError and
    * removes the file if it is not what was offered or cannot be built; throws SnapshotFailedError on a disk error. Either
    * way this object cannot be used again.
    */
-  async finish<T>(build: BuildFromSnapshot<T>): Promise<BuiltSnapshot<T>> {
+  async finish<T>(building: Promise<BuiltSnapshot<T>>): Promise<BuiltSnapshot<T>> {
     let isSynced = false;
     try {
       await this.#syncing;
       await this.#handle.sync();
       isSynced = true;
       await this.#handle.close();
-      const { info, built } = await buildFromSnapshotFile(this.#partial, build);
+      const { info, built } = await building;
       const { slot, sha256, fileBytes } = this.offered;
       if (info.slot !== slot || info.sha256 !== sha256 || info.fileBytes !== fileBytes)
         throw new DataDamagedError(
@@ -126,7 +143,7 @@ export class IncomingSnapshot {
       await syncFolder(dirname(this.#final));
       return { info, built };
     } catch (cause) {
-      await this.#handle.close().catch(() => undefined);
+      await this.#end().catch(() => undefined);
       const isGivenUp = this.#givenUpBecause !== null;
       // After a failed sync the next one succeeds, and the page cache would pass the check for bytes that the disk lacks.
       if (!isGivenUp && (!isSynced || cause instanceof DataDamagedError || isNoSpace(cause)))
@@ -140,8 +157,14 @@ export class IncomingSnapshot {
   /** Deletes the partial file to free its space. Later calls fail with this reason. */
   async abandon(because: string): Promise<void> {
     this.#givenUpBecause = because;
-    await this.#handle.close().catch(() => undefined);
+    await this.#end().catch(() => undefined);
     await rm(this.#partial, { force: true });
+  }
+
+  #end(): Promise<void> {
+    this.#isClosed = true;
+    this.#change.resolve();
+    return this.#handle.close();
   }
 
   #availability(): string {
@@ -150,7 +173,7 @@ export class IncomingSnapshot {
 
   /** Closes the partial file and keeps it for the next attempt, unless a sync has failed: the system tells that only once. */
   async close(): Promise<void> {
-    await this.#handle.close();
+    await this.#end();
     await this.#syncing.catch(() => rm(this.#partial, { force: true }));
   }
 }

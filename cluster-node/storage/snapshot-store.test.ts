@@ -153,23 +153,38 @@ test('a snapshot goes from one node to another, over a restart of the receiver',
   const receiver = await openOther();
   const { incoming, startedAt } = await send(sender, receiver);
   expect(startedAt).toBe(100_000);
-  const { info } = await receiver.accept(incoming, readAll);
+  const { info } = await receiver.accept(incoming, incoming.follow(readAll));
   expect((await receiver.latest()).snapshot).toEqual(info);
   expect(info).toEqual((await sender.latest()).snapshot);
   expect((await readAll((await openOther()).read(4096))).equals(machineAt(4096))).toBe(true);
 });
 
-test('a fetched snapshot is built while it is verified, and discarded if that fails', async () => {
+test('a fetched snapshot is built while it arrives, and discarded if that fails', async () => {
   const sender = await open();
   // Enough for a sync on the way, and for memory to be used again.
   const machine = randomBytes(5_000_000);
   await sender.write({ slot: 4096, configuration, chunks: [machine] });
   const receiver = await openSnapshotStore({ dataDir: mkdtempSync(join(dataDir, 'other-')), clusterId });
   for (const build of [() => Promise.reject(new Error('unknown format')), () => Promise.resolve('read nothing')]) {
-    await expect(receiver.accept((await send(sender, receiver)).incoming, build)).rejects.toThrow(DataDamagedError);
+    const { incoming } = await send(sender, receiver);
+    await expect(receiver.accept(incoming, incoming.follow(build))).rejects.toThrow(DataDamagedError);
     expect([await receiver.slots(), await receiver.begunSlot()]).toEqual([[], 0]);
   }
-  const { built } = await receiver.accept((await send(sender, receiver)).incoming, readAll);
+  const cut = (await send(sender, receiver, 1_500_000)).incoming;
+  const givenUp = cut.follow(readAll);
+  await cut.close();
+  await expect(givenUp).rejects.toThrow('the transfer has ended');
+  const { incoming, startedAt } = await send(sender, receiver, 1_000_000);
+  expect(startedAt).toBe(1_500_000);
+  const begun = Promise.withResolvers<void>();
+  const building = incoming.follow(async (chunks) => {
+    const parts: Buffer[] = [];
+    for await (const chunk of chunks) if (parts.push(Buffer.from(chunk)) === 32) begun.resolve();
+    return Buffer.concat(parts);
+  });
+  await begun.promise;
+  await incoming.append(incoming.offset, [readFileSync(fileOf(4096)).subarray(incoming.offset)]);
+  const { built } = await receiver.accept(incoming, building);
   expect(built.equals(machine)).toBe(true);
   expect(await receiver.slots()).toEqual([4096]);
 });
@@ -199,13 +214,13 @@ test('what arrives damaged, or is not what was offered, is discarded', async () 
   bytes[70_000] = (bytes[70_000] as number) ^ 1;
   writeFileSync(path, bytes);
   const { incoming } = await send(sender, receiver);
-  await expect(receiver.accept(incoming, readAll)).rejects.toThrow(DataDamagedError);
+  await expect(receiver.accept(incoming, incoming.follow(readAll))).rejects.toThrow(DataDamagedError);
   expect(partial()).toEqual([]);
   const whole = readFileSync(fileOf(4096));
   const lie = { slot: 4096, sha256: sha256Of(machineAt(1)), fileBytes: whole.length };
   const lying = await receiver.receive(lie);
   await lying.append(0, [whole]);
-  await expect(receiver.accept(lying, readAll)).rejects.toThrow(/not the one that was offered/);
+  await expect(receiver.accept(lying, lying.follow(readAll))).rejects.toThrow(/not the one that was offered/);
   expect(partial()).toEqual([]);
   expect((await receiver.latest()).snapshot).toBeNull();
 });
@@ -325,5 +340,5 @@ test('what is being fetched ends with a snapshot that is as new, and says so', a
   await writeAt(store, 4096);
   const reason = /because a snapshot of slot 4096 is here/;
   await expect(fetching.append(10, [bytes])).rejects.toThrow(reason);
-  await expect(store.accept(fetching, readAll)).rejects.toThrow(reason);
+  await expect(store.accept(fetching, fetching.follow(readAll))).rejects.toThrow(reason);
 });

@@ -82,6 +82,12 @@ export async function openSnapshotStore(options: SnapshotStoreOptions): Promise<
   return new SnapshotStore(folder, options);
 }
 
+/** By the files' names alone; 0 if there is none, or the folder cannot be read. */
+export async function newestSnapshotSlot(dataDir: string): Promise<Slot> {
+  const names = await readdir(join(dataDir, SNAPSHOT_FOLDER)).catch(() => []);
+  return Math.max(0, ...names.map((name) => snapshotSlotOf(name) ?? 0));
+}
+
 /** For a start that ran out of space: deletes partly fetched snapshots, so that the next start has room. */
 export function dropFetched(dataDir: string): Promise<void> {
   return dropIncoming(join(dataDir, SNAPSHOT_FOLDER));
@@ -159,6 +165,7 @@ export class SnapshotStore {
   /**
    * Runs `build` on the newest snapshot that is intact and that it can read, in one pass through the file; null if
    * there is none. `onDamaged` is called for each newer one that cannot be used. Throws the system's errors.
+   * Only the CRCs are checked; `checkAgain` does the rest.
    */
   async load<T>(build: BuildFromSnapshot<T>, onDamaged: (error: DataDamagedError) => void): Promise<T | null> {
     for (const slot of await this.slots()) {
@@ -189,8 +196,10 @@ export class SnapshotStore {
   async #build<T>(slot: Slot, build: BuildFromSnapshot<T>): Promise<T | DataDamagedError> {
     const path = this.pathOf(slot);
     try {
-      const { info, built } = await buildFromSnapshotFile(path, (stream, whole) =>
-        build(stream, () => this.#own(path, slot, whole())),
+      const { info, built } = await buildFromSnapshotFile(
+        path,
+        (stream, whole) => build(stream, () => this.#own(path, slot, whole())),
+        { skipsDigest: true },
       );
       this.#checked.set(slot, this.#own(path, slot, info));
       return built;
@@ -257,8 +266,8 @@ export class SnapshotStore {
   }
 
   /** Makes a fetched snapshot one of this node's; see IncomingSnapshot.finish. */
-  async accept<T>(incoming: IncomingSnapshot, build: BuildFromSnapshot<T>): Promise<BuiltSnapshot<T>> {
-    const finished = await incoming.finish(build).finally(() => {
+  async accept<T>(incoming: IncomingSnapshot, building: Promise<BuiltSnapshot<T>>): Promise<BuiltSnapshot<T>> {
+    const finished = await incoming.finish(building).finally(() => {
       if (this.#incoming === incoming) this.#incoming = null;
     });
     await this.#keep(finished.info);
@@ -310,8 +319,11 @@ export class SnapshotStore {
   }
 
   async #check(slot: Slot): Promise<SnapshotInfo | DataDamagedError> {
-    const known = this.#checked.get(slot);
-    if (known) return known;
+    return this.#checked.get(slot) ?? this.checkAgain(slot);
+  }
+
+  /** Reads the whole file. A damaged one is given to no peer from then on. Throws the system's errors. */
+  async checkAgain(slot: Slot): Promise<SnapshotInfo | DataDamagedError> {
     const path = this.pathOf(slot);
     const checked = await verifySnapshotFile(path)
       .then((info) => this.#own(path, slot, info))

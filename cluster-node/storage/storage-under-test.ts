@@ -11,7 +11,7 @@ import { openStorage, type Storage } from './storage.ts';
 const identity = { clusterId: 'c-test0001', nodeId: 'n-test0001', memberSlot: 1 };
 
 /** A storage that reports when a sequence is durable. */
-export async function open(dataDir: string) {
+export async function open(dataDir: string, snapshotSlot = 0) {
   let durableUpTo = 0;
   let waiting: { sequence: number; resolve: () => void }[] = [];
   const stalls: boolean[] = [];
@@ -20,6 +20,7 @@ export async function open(dataDir: string) {
     dataDir,
     birthPath: `${dataDir}-born.json`,
     identity,
+    snapshotSlot,
     events: {
       onDurable: (upTo) => {
         durableUpTo = upTo;

@@ -10,8 +10,8 @@
  * faulty, and peers have them. A folder that may have lost a promise refuses to start. docs/internals/storage.md has the format.
  */
 import { randomBytes } from 'node:crypto';
-import { mkdir, open, readdir, readFile, rm } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { mkdir, readFile, rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { Slot } from '../contract/ballot.ts';
 import type { Entry } from '../contract/peer.ts';
 import type { RecoveredState } from '../paxos/interface.ts';
@@ -19,18 +19,20 @@ import { checkBirth, readBirth, writeBirth } from './birth.ts';
 import { DataFiles } from './data-files.ts';
 import { DataDamagedError, DataMismatchError, WHEN_REPLACED } from './errors.ts';
 import { checkDataFolder } from './folder-check.ts';
-import { createZeroed, readInto, syncFolder, writeFileDurably, writeFully } from './files.ts';
+import { createZeroed, writeFileDurably } from './files.ts';
 import { HeldReader } from './held-reader.ts';
 import { lockDataFolder } from './lock.ts';
-import { LOG_FOLDER, MARK_FILE, segmentFile, segmentOf } from './log/commands.ts';
+import { LOG_FOLDER, MARK_FILE, segmentFile } from './log/commands.ts';
 import type { Damage } from './log/damage.ts';
-import { decodeMark, type Mark, newMark } from './log/mark.ts';
+import { newMark } from './log/mark.ts';
 import type { AppendedRecord } from './log/planner.ts';
 import { saltOf } from './log/record.ts';
-import { type RecoveredLog, recoverLog, type Settle } from './log/scan.ts';
+import type { RecoveredLog } from './log/scan.ts';
 import { endOfUse } from './log/segment-scan.ts';
 import { LogDriver, type LogEvents } from './log-driver.ts';
 import { LogReader } from './log-reader.ts';
+import { type OpenedLog, openLog, segmentsIn } from './open-log.ts';
+import { SealedCheck } from './sealed-check.ts';
 import { productSizes } from './sizes.ts';
 import { checkIdentity, readSuperblock, STORAGE_FORMAT, type Superblock, writeSuperblock } from './superblock.ts';
 
@@ -40,6 +42,8 @@ export interface StorageOptions {
   readonly birthPath: string;
   readonly identity: Pick<Superblock, 'clusterId' | 'nodeId' | 'memberSlot'>;
   readonly events: LogEvents;
+  /** Segments that a snapshot of this slot covers are left to `Storage.sealed`. */
+  readonly snapshotSlot?: Slot;
 }
 
 /**
@@ -60,13 +64,11 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
   const lock = lockDataFolder(dataDir);
   try {
     const superblock = await openIdentity(options);
-    const log = await readLog(dataDir, saltOf(superblock.incarnation));
-    if (log.amnesia !== null) throw amnesiac(dataDir, log);
-    await settle(dataDir, log.settle);
+    const { log, sealed } = await openLog(dataDir, saltOf(superblock.incarnation), options.snapshotSlot ?? 0);
     const { position, index } = log;
     const driver = new LogDriver({ dataDir, events, position, index, ...productSizes });
     const files = await DataFiles.open({ dataDir, birthPath, superblock, driver, lock });
-    return new Storage({ dataDir, superblock, files, driver, log });
+    return new Storage({ dataDir, superblock, files, driver, log, sealed });
   } catch (error) {
     lock.release();
     throw error;
@@ -76,8 +78,8 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
 export class Storage {
   readonly superblock: Superblock;
   readonly recovered: RecoveredState;
-  /** Damage to the log found at startup; empty if there is none. */
-  readonly damages: readonly Damage[];
+  readonly sealed: SealedCheck;
+  readonly #damagesAtStart: readonly Damage[];
   /** Size of the torn tail found at start; it had never been synced. */
   readonly droppedBytes: number;
   /** Number of the last record found at start. */
@@ -94,17 +96,19 @@ export class Storage {
   #lastVote = 0;
   #counted = 0;
 
-  constructor(parts: {
-    dataDir: string;
-    superblock: Superblock;
-    files: DataFiles;
-    driver: LogDriver;
-    log: RecoveredLog;
-  }) {
+  constructor(
+    parts: OpenedLog & {
+      dataDir: string;
+      superblock: Superblock;
+      files: DataFiles;
+      driver: LogDriver;
+    },
+  ) {
     const { promised, decidedUpTo, accepted, faulty, index, position } = parts.log;
     this.superblock = parts.superblock;
     this.recovered = { promised, decidedUpTo, accepted, faulty };
-    this.damages = parts.log.damages;
+    this.#damagesAtStart = parts.log.damages;
+    this.sealed = new SealedCheck({ ...parts, index });
     this.droppedBytes = parts.log.droppedBytes;
     this.foundUpTo = this.#votedUpTo = position.nextNumber - 1;
     this.files = parts.files;
@@ -113,7 +117,12 @@ export class Storage {
     this.#baseSlot = parts.log.baseSlot;
     const place = { dataDir: parts.dataDir, index, salt: position.salt };
     this.#reader = new LogReader(place);
-    this.held = new HeldReader({ ...place, faulty });
+    this.held = new HeldReader({ ...place, faulty, reach: (slot) => this.sealed.reach(slot) });
+  }
+
+  /** Damage to the log found at startup, or by the check after it; empty if there is none. */
+  get damages(): readonly Damage[] {
+    return [...this.sealed.damages, ...this.#damagesAtStart];
   }
 
   /** Recovery figures for the node's log output. */
@@ -169,10 +178,16 @@ export class Storage {
 
   /** About how much of the log lies between the entries of two slots; 0 if one of them is not there. */
   bytesBetween(fromSlot: Slot, toSlot: Slot): number {
-    const from = this.#index.find(fromSlot);
-    const to = this.#index.find(toSlot);
+    const from = this.#roughPlace(fromSlot);
+    const to = this.#roughPlace(toSlot);
     if (from === null || to === null) return 0;
     return Math.max(0, (to.segment - from.segment) * productSizes.segmentBytes + to.offset - from.offset);
+  }
+
+  #roughPlace(slot: Slot) {
+    if (slot > this.sealed.upTo || slot < this.firstSlot) return this.#index.find(slot);
+    const found = this.#driver.planner.segments.find(({ acceptedUpTo }) => acceptedUpTo >= slot);
+    return found === undefined ? null : { segment: found.segment, offset: 0 };
   }
 
   append(records: readonly AppendedRecord[]): void {
@@ -203,7 +218,8 @@ export class Storage {
   }
 
   /** See LogReader.readEntries. */
-  readEntries(fromSlot: Slot, maxBytes: number): Promise<Entry[]> {
+  async readEntries(fromSlot: Slot, maxBytes: number): Promise<Entry[]> {
+    if (fromSlot >= this.firstSlot && fromSlot <= this.sealed.upTo) await this.sealed.run();
     return this.#reader.readEntries(fromSlot, maxBytes);
   }
 
@@ -247,74 +263,10 @@ export class Storage {
   }
 
   async close(): Promise<void> {
-    await this.#driver.close();
+    await Promise.all([this.#driver.close(), this.sealed.close()]);
     await Promise.all([this.#reader.close(), this.held.close()]);
     await this.files.close();
   }
-}
-
-/**
- * Reads the log of a folder that has a superblock; changes nothing. Throws DataDamagedError if its length cannot be
- * determined.
- */
-async function readLog(dataDir: string, salt: number): Promise<RecoveredLog> {
-  const mark = await readMark(dataDir, salt);
-  const segments = await segmentsIn(dataDir);
-  const { segmentBytes } = productSizes;
-  // One buffer for all segments: touching new pages costs as much as reading the log.
-  const memory = Buffer.allocUnsafeSlow(segmentBytes + 1);
-  const read = (segment: number) => readInto(memory, join(dataDir, segmentFile(segment)));
-  return recoverLog({ segments, read }, { salt, mark, segmentBytes });
-}
-
-async function readMark(dataDir: string, salt: number): Promise<Mark> {
-  const path = join(dataDir, MARK_FILE);
-  const file = await readFile(path).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return null;
-    throw error;
-  });
-  const mark = file && decodeMark(file, salt);
-  if (mark !== null) return mark;
-  throw new DataDamagedError(
-    `${path} ${file === null ? 'is gone' : 'does not check'}: it says how far the log reached, and without it lost promises ` +
-      `cannot be told from none. Replace the node: ${WHEN_REPLACED}.`,
-  );
-}
-
-async function segmentsIn(dataDir: string): Promise<number[]> {
-  const names = await readdir(join(dataDir, LOG_FOLDER)).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return [];
-    throw error;
-  });
-  return names.map(segmentOf).filter((segment) => segment !== null);
-}
-
-function amnesiac(dataDir: string, { amnesia, damages }: RecoveredLog): DataDamagedError {
-  const places = damages.slice(0, 3).map(({ file, offset, kind }) => `${file}, offset ${offset}: ${kind}`);
-  const where = places.length > 0 ? ` (${places.join('; ')})` : '';
-  return new DataDamagedError(
-    `${dataDir} has lost what this node promised: ${amnesia}${where}. The node stays down so that it breaks no promise; ` +
-      `replace it, ${WHEN_REPLACED}. \`synod-node inspect\` shows what is damaged.`,
-  );
-}
-
-/**
- * Zeros a torn tail and syncs the records before it: a process that was killed may have left them in the page cache
- * only.
- */
-async function settle(dataDir: string, { file, offset, zeroBytes, sizeBytes, remove }: Settle): Promise<void> {
-  const path = join(dataDir, file);
-  const handle = await open(path, 'r+');
-  try {
-    const { size } = await handle.stat();
-    await writeFully(handle, Buffer.alloc(zeroBytes), offset);
-    if (size < sizeBytes) await writeFully(handle, Buffer.alloc(sizeBytes - size), size);
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
-  for (const unused of remove) await rm(join(dataDir, unused), { force: true });
-  await syncFolder(dirname(path));
 }
 
 /**

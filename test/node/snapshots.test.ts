@@ -110,6 +110,26 @@ test('a node for which no log reaches back gets a snapshot, though the transfer 
   expect(await cluster.missingWrites(absent, acknowledged)).toEqual([]);
 });
 
+test('damage in a segment that the snapshot covers is found while the node serves, and the segment goes', async () => {
+  const node = cluster.node(1);
+  const folder = join(node.dir, 'data/log');
+  // Large values, so that a whole segment lies between the two snapshots.
+  const client = cluster.client(node);
+  for (let count = 0; count < 18; count++) await client.put('large', 'x'.repeat(1_000_000), 30_000);
+  client.close();
+  const { appliedUpTo } = await node.sample();
+  await write(RULE.slotInterval - (appliedUpTo % RULE.slotInterval), node);
+  await until('a snapshot above them', async () => (await node.sample()).snapshotSlot > appliedUpTo, 60_000);
+  await stop(node);
+  const oldest = readdirSync(folder).sort()[0] as string;
+  for (const offset of [5_000_000, 5_000_100]) flip(join(folder, oldest), offset);
+  node.log = '';
+  node.start();
+  await until('the segment to be removed', () => !readdirSync(folder).includes(oldest), 60_000);
+  expect(node.log).toMatch(new RegExp(`"event":"started"[^]*bitRot in log/${oldest}`));
+  expect(await cluster.missingWrites(node, acknowledged)).toEqual([]);
+});
+
 test('a damaged snapshot: the older one and the log; both damaged: one from a peer', async () => {
   const node = cluster.node(3);
   const peers = [cluster.node(1), cluster.node(2)];

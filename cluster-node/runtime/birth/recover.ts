@@ -16,9 +16,15 @@ import { configurationAfter } from '../members/membership.ts';
 import { Checksums } from '../state/checksums.ts';
 import type { LogNotes } from '../state/log-notes.ts';
 import { leaveQuarantine, readQuarantine } from '../state/quarantine.ts';
+import { withSlabsReady } from '../state/ready-slabs.ts';
 import type { InstalledState, Snapshots } from '../state/snapshots.ts';
 
 const REPLAY_BYTES = 1024 * 1024;
+
+/** The snapshot for which segments were skipped cannot be used. The log must be opened again, and read whole. */
+export class WholeLogNeededError extends Error {
+  override readonly name = 'WholeLogNeededError';
+}
 
 export interface RecoveredNode extends InstalledState {
   /** The configuration is certainly in force from this slot on. */
@@ -57,6 +63,7 @@ export async function recoverNode(parts: {
   };
   onProgress('it reads its newest snapshot');
   let state: InstalledState = (await snapshots.loadNewest()) ?? first;
+  if (state.machine.appliedUpTo < storage.sealed.upTo) throw new WholeLogNeededError();
   const isFromPeer = quarantine !== null && !quarantine.isOver && quarantine.count > 1;
   if (isFromPeer || state.machine.appliedUpTo + 1 < storage.firstSlot) {
     const minSlot = Math.max(storage.firstSlot - 1, 1);
@@ -70,7 +77,7 @@ export async function recoverNode(parts: {
   const saved = await parts.logNotes.readChecksums();
   const execute = () => {
     checksums.begin(state.machine.appliedUpTo, state.machine.checksum, saved);
-    return replay(storage, state, { checksums, onProgress });
+    return withSlabsReady(() => replay(storage, state, { checksums, onProgress }));
   };
   const { configuration, fromSlot: configurationFrom } = await execute().catch(async (error: unknown) => {
     // Damaged entries below a snapshot matter only when the snapshot is gone.

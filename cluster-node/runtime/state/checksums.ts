@@ -45,8 +45,9 @@ export class Checksums {
 
   /** Begins at a snapshot. What was saved is taken over if it is undamaged and leads to this very state. */
   begin(slot: Slot, checksum: number, saved: Buffer | null): void {
-    const earlier = saved === null ? [] : numbersIn(saved);
-    const first = earlier.shift() ?? Number.POSITIVE_INFINITY;
+    const numbers = numbersIn(saved ?? Buffer.alloc(0));
+    const earlier = numbers.subarray(1);
+    const first = numbers[0] ?? Number.POSITIVE_INFINITY;
     this.#last = Number.NEGATIVE_INFINITY;
     if (earlier[slot - first] === checksum)
       for (let at = first; at < slot; at++) this.note(at, earlier[at - first] as number);
@@ -54,10 +55,9 @@ export class Checksums {
   }
 }
 
-function numbersIn(bytes: Buffer): number[] {
-  if (bytes.length === 0 || bytes.length % NUMBER_BYTES !== 0) return [];
-  if (bytes.readDoubleLE(0) !== crc32(bytes.subarray(NUMBER_BYTES))) return [];
-  return Array.from({ length: bytes.length / NUMBER_BYTES - 1 }, (_, at) =>
-    bytes.readDoubleLE((at + 1) * NUMBER_BYTES),
-  );
+function numbersIn(bytes: Buffer): Float64Array {
+  const rest = bytes.subarray(NUMBER_BYTES);
+  const isIntact = bytes.length > 0 && bytes.length % NUMBER_BYTES === 0 && bytes.readDoubleLE(0) === crc32(rest);
+  // Nodes run on little-endian hosts only.
+  return new Float64Array(new Uint8Array(isIntact ? rest : []).buffer);
 }

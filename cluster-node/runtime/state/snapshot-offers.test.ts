@@ -7,6 +7,7 @@ const snapshot = { slot: 200_000, fileBytes: 40 * MIB };
 test.for([
   { about: 'many small entries', fromSlot: 100_000, logBytes: 12 * MIB, isOffered: true },
   { about: 'a few large entries', fromSlot: 199_900, logBytes: 100 * MIB, isOffered: true },
+  { about: 'large entries that made most of the state', fromSlot: 197_000, logBytes: 30 * MIB, isOffered: true },
   { about: 'a short absence', fromSlot: 180_000, logBytes: 8 * MIB, isOffered: false },
   { about: 'slots after the snapshot', fromSlot: 200_001, logBytes: 100 * MIB, isOffered: false },
 ])('for $about, the snapshot is offered: $isOffered', ({ fromSlot, logBytes, isOffered }) => {

@@ -4,10 +4,14 @@
  * further offer until it has passed that snapshot.
  */
 import type { MemberSlot, Slot } from '../../contract/ballot.ts';
-import { SLOT_COST_BYTES } from '../../machine/snapshot-schedule.ts';
 
 /** What a fetch costs besides the snapshot's own bytes: a connection, several syncs, and a second machine in memory. */
 const FETCH_COST_BYTES = 8 * 1024 * 1024;
+/**
+ * What learning from the log costs, in bytes of a snapshot. An entry passes the core, is checked five times, and is
+ * synced to a segment that was first filled with zeros.
+ */
+const LOG_COST = { ofSlot: 1024, ofByte: 2 };
 
 export interface SnapshotChoice {
   readonly to: MemberSlot;
@@ -25,7 +29,8 @@ export class SnapshotOffers {
   /** True counts as an offer. */
   offers({ to, fromSlot, snapshot, logBytes }: SnapshotChoice): boolean {
     const slots = snapshot.slot + 1 - fromSlot;
-    const isQuicker = slots > 0 && snapshot.fileBytes + FETCH_COST_BYTES < logBytes + slots * SLOT_COST_BYTES;
+    const logCost = logBytes * LOG_COST.ofByte + slots * LOG_COST.ofSlot;
+    const isQuicker = slots > 0 && snapshot.fileBytes + FETCH_COST_BYTES < logCost;
     if (!isQuicker || fromSlot <= (this.#offered.get(to) ?? 0)) return false;
     this.#offered.set(to, snapshot.slot);
     return true;

@@ -10,6 +10,7 @@ import { type Configuration, decodeConfiguration, encodeConfiguration } from '..
 import type { MemberAddress } from '../../contract/node-config.ts';
 import { KeyValueMachine } from '../../machine/machine.ts';
 import type { SnapshotRule } from '../../machine/snapshot-schedule.ts';
+import type { MachineSnapshot } from '../../machine/snapshot-view.ts';
 import type { Hello } from '../../peer/codec.ts';
 import type { PeerTls } from '../../peer/identity.ts';
 import { fetchSnapshot, type SnapshotSink } from '../../peer/snapshot-client.ts';
@@ -17,10 +18,11 @@ import { serveSnapshot } from '../../peer/snapshot-server.ts';
 import type { Recorder } from '../../recorder/recorder.ts';
 import { isNoSpace, SnapshotFailedError } from '../../storage/errors.ts';
 import type { WatchedFile } from '../../storage/file-watch.ts';
-import type { SnapshotInfo } from '../../storage/snapshot-file.ts';
+import type { BuildFromSnapshot, BuiltSnapshot, SnapshotInfo } from '../../storage/snapshot-file.ts';
 import type { IncomingSnapshot, OfferedSnapshot } from '../../storage/snapshot-incoming.ts';
 import type { SnapshotReader, SnapshotStore, SnapshotToWrite } from '../../storage/snapshot-store.ts';
 import type { Alarms } from '../events/alarms.ts';
+import { withSlabsReady } from './ready-slabs.ts';
 import type { StateAudit } from './state-audit.ts';
 
 const SERVED_AT_MOST = 2;
@@ -32,6 +34,15 @@ type Terms = (bytes: number) => Pick<SnapshotToWrite, 'afterBytes' | 'neededByte
 export interface InstalledState {
   readonly machine: KeyValueMachine;
   readonly configuration: Configuration;
+}
+
+/** A state that is fixed, to be written. */
+interface FixedState {
+  readonly view: MachineSnapshot;
+  readonly configuration: Configuration;
+  readonly onTaken?: (snapshot: SnapshotInfo) => void;
+  /** It only shortens the next start: the log is not trimmed for it. */
+  readonly isExtra?: boolean;
 }
 
 export interface WantedSnapshot {
@@ -71,8 +82,14 @@ export class Snapshots {
   readonly #parts: SnapshotsParts;
   readonly #stop = new AbortController();
   #taking: Promise<unknown> | null = null;
+  /** The newest one that fell due while another was written. */
+  #waiting: FixedState | null = null;
+  /** The newest snapshot that is no extra one. The log is trimmed up to it after the next. */
+  #trimSlot: Slot = 0;
   #retryAtMs = Number.POSITIVE_INFINITY;
   #fetching: Promise<InstalledState | null> | null = null;
+  /** Calls of `takeNow` that wait. Their snapshots replace `#waiting`. */
+  #hurried = 0;
   #served = 0;
   #newest: SnapshotInfo | null = null;
 
@@ -95,16 +112,28 @@ export class Snapshots {
     return newest && { path: this.#parts.store.pathOf(newest.slot), sizeBytes: newest.fileBytes };
   }
 
-  /** Begins to write the machine as it is now, unless an earlier snapshot is still being written. */
+  /** Writes the machine as it is now, after the snapshot that is being written. An extra one does not wait for that. */
   take(machine: KeyValueMachine, configuration: Configuration, onTaken: (snapshot: SnapshotInfo) => void): void {
-    const afterBytes = (bytes: number) => ({ afterBytes: this.#placeAmong(configuration) * bytes });
-    this.#takeInBackground({ machine, configuration }, afterBytes, onTaken);
+    const isExtra = !machine.isSnapshotDue;
+    if (this.#taking !== null && isExtra) return;
+    const fixed = { view: machine.snapshot(), configuration, onTaken, isExtra };
+    if (this.#taking === null)
+      return this.#takeInBackground(fixed, (bytes) => ({ afterBytes: this.#placeAmong(configuration) * bytes }));
+    this.#waiting?.view.close();
+    this.#waiting = fixed;
   }
 
   /** Call this often. After a failure it tries again without waiting for the next agreed slot, which may be far away. */
   retry(state: () => InstalledState, nowMs: number): void {
-    if (nowMs < this.#retryAtMs || !state().machine.isSettled) return;
-    this.#takeInBackground(state(), (neededBytes) => ({ neededBytes }));
+    if (nowMs < this.#retryAtMs || this.#taking !== null || !state().machine.isSettled) return;
+    // Writing the newest file again would look like its loss.
+    if (this.#retryAtMs === 0 && state().machine.appliedUpTo === this.newestSlot) return;
+    this.#takeInBackground(fix(state()), (neededBytes) => ({ neededBytes }));
+  }
+
+  /** Has `retry` write a snapshot, as soon as there is a slot after the newest one. */
+  renew(): void {
+    this.#retryAtMs = 0;
   }
 
   /**
@@ -112,35 +141,41 @@ export class Snapshots {
    * the turn in which the state is fixed. Throws SnapshotFailedError, and what `onBegin` throws.
    */
   async takeNow(current: () => InstalledState, onBegin: (slot: Slot) => void): Promise<void> {
-    while (this.#taking !== null || !current().machine.isSettled) await (this.#taking ?? current().machine.settled());
+    while (this.#taking !== null || !current().machine.isSettled) {
+      this.#hurried += 1;
+      await (this.#taking ?? current().machine.settled());
+      this.#hurried -= 1;
+    }
     const state = current();
     onBegin(state.machine.appliedUpTo);
     // An empty machine needs none.
     if (state.machine.appliedUpTo === 0) return;
-    const written = this.#write(state, (neededBytes) => ({ neededBytes }));
+    const written = this.#write(fix(state), (neededBytes) => ({ neededBytes }));
     this.#await(written.catch(() => undefined));
     await written;
   }
 
-  #takeInBackground(state: InstalledState, terms: Terms, onTaken?: (snapshot: SnapshotInfo) => void): void {
-    if (this.#taking !== null || this.#stop.signal.aborted) return;
-    const before = this.newestSlot;
+  #takeInBackground(state: FixedState, terms: Terms): void {
+    if (this.#stop.signal.aborted) return state.view.close();
+    const before = this.#trimSlot;
     const onWritten = (snapshot: SnapshotInfo) => {
-      onTaken?.(snapshot);
-      if (before > 0) this.#parts.trim(before);
+      state.onTaken?.(snapshot);
+      if (before > 0 && !state.isExtra) this.#parts.trim(before);
     };
     this.#await(this.#write(state, terms).then(onWritten, (error: Error) => this.#onFailed(error)));
   }
 
   #await(taking: Promise<unknown>): void {
     this.#taking = taking.finally(() => {
-      this.#taking = null;
+      const next = this.#waiting;
+      this.#taking = this.#waiting = null;
+      if (next === null || next.view.slot <= this.newestSlot || this.#hurried > 0) next?.view.close();
+      else this.#takeInBackground(next, () => ({}));
     });
   }
 
-  async #write({ machine, configuration }: InstalledState, terms: Terms): Promise<SnapshotInfo> {
+  async #write({ view, configuration, isExtra }: FixedState, terms: Terms): Promise<SnapshotInfo> {
     const { store, logger, alarms } = this.#parts;
-    const view = machine.snapshot();
     const { slot } = view;
     const startedMs = performance.now();
     const wanted = { slot, configuration: encodeConfiguration(configuration), signal: this.#stop.signal };
@@ -151,7 +186,7 @@ export class Snapshots {
         const { message, cause } = error;
         throw cause instanceof Error ? new SnapshotFailedError(`${message} (${cause.message})`, { cause }) : error;
       });
-    this.#found(snapshot);
+    this.#found(snapshot, isExtra);
     const tookMs = Math.round(performance.now() - startedMs);
     logger.info({ slot, bytes: snapshot.fileBytes, tookMs }, 'took a snapshot');
     const text = `took a snapshot of ${snapshot.fileBytes} bytes at slot ${slot}`;
@@ -246,8 +281,8 @@ export class Snapshots {
       const sink = sinkOf(store, {
         onBegin: ({ slot, fileBytes }, fromByte) =>
           logger.info({ slot, fileBytes, fromByte, peer: peer.name }, 'fetching a snapshot'),
-        onComplete: async (incoming) => {
-          const { info, built } = await store.accept(incoming, (stream, whole) => this.#build(stream, whole));
+        build: (stream, whole) => this.#build(stream, whole),
+        onComplete: ({ info, built }) => {
           this.#found(info);
           state = built;
         },
@@ -281,28 +316,36 @@ export class Snapshots {
   }
 
   async #build(stream: AsyncIterable<Uint8Array>, whole: () => SnapshotInfo): Promise<InstalledState> {
-    const machine = await KeyValueMachine.restore(stream, this.#parts.rule);
+    const machine = await withSlabsReady(() => KeyValueMachine.restore(stream, this.#parts.rule));
     const { slot, configuration } = whole();
     if (machine.appliedUpTo !== slot) throw new Error(`it holds slot ${machine.appliedUpTo}`);
     return { machine, configuration: decodeConfiguration(configuration) };
   }
 
-  #found(snapshot: SnapshotInfo): void {
+  #found(snapshot: SnapshotInfo, isExtra = false): void {
+    if (!isExtra) this.#trimSlot = Math.max(this.#trimSlot, snapshot.slot);
     if (snapshot.slot > this.newestSlot) this.#newest = snapshot;
   }
 }
 
-interface SinkHooks {
-  readonly onBegin: (offer: OfferedSnapshot, fromByte: number) => void;
-  readonly onComplete: (incoming: IncomingSnapshot) => Promise<void>;
+function fix({ machine, configuration }: InstalledState): FixedState {
+  return { view: machine.snapshot(), configuration };
 }
 
-/** Writes a peer's snapshot to a file that is kept when the transfer is interrupted. */
-function sinkOf(store: SnapshotStore, { onBegin, onComplete }: SinkHooks): SnapshotSink {
+interface SinkHooks {
+  readonly onBegin: (offer: OfferedSnapshot, fromByte: number) => void;
+  readonly build: BuildFromSnapshot<InstalledState>;
+  readonly onComplete: (snapshot: BuiltSnapshot<InstalledState>) => void;
+}
+
+/** Writes a peer's snapshot to a file that is kept when the transfer is interrupted, and builds the state meanwhile. */
+function sinkOf(store: SnapshotStore, { onBegin, build, onComplete }: SinkHooks): SnapshotSink {
   let incoming: IncomingSnapshot | null = null;
+  let building: Promise<BuiltSnapshot<InstalledState>> | null = null;
   return {
     begin: async (offer) => {
       incoming = await store.receive(offer);
+      building = incoming.follow(build);
       onBegin(offer, incoming.offset);
       return incoming.offset;
     },
@@ -310,7 +353,7 @@ function sinkOf(store: SnapshotStore, { onBegin, onComplete }: SinkHooks): Snaps
       if (!(await incoming?.append(incoming.offset, parts))) throw new Error('more bytes came than were offered');
     },
     finish: async () => {
-      if (incoming !== null) await onComplete(incoming);
+      if (incoming !== null && building !== null) onComplete(await store.accept(incoming, building));
     },
     leave: async () => incoming?.close(),
   };

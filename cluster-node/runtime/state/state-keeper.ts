@@ -48,7 +48,8 @@ export class StateKeeper {
     if (configuration !== membership.configuration) onConfiguration(configuration, slot + 1);
     check.onApplied(slot, this.#machine.checksum);
     // Beside earlier releases, a snapshot in between would trim the log beyond every snapshot that they could supply.
-    if (this.#machine.isSnapshotDue && (this.#machine.isSnapshotScheduled || !this.#parts.hasOlderMember())) {
+    const isDue = this.#machine.isSnapshotDue || this.#machine.isExtraSnapshotDue;
+    if (isDue && (this.#machine.isSnapshotScheduled || !this.#parts.hasOlderMember())) {
       check.onSnapshotDue();
       snapshots.take(this.#machine, membership.configuration, (taken) => check.onSnapshot(taken));
     }

@@ -78,7 +78,8 @@ export class LogLedger {
     }
   }
 
-  finish(): {
+  /** Slots up to `sealedUpTo` need no record here. */
+  finish(sealedUpTo: Slot): {
     decidedUpTo: Slot;
     faulty: FaultySlot[];
     wanted: { slot: Slot; segment: number; offset: number }[];
@@ -86,7 +87,7 @@ export class LogLedger {
     const { index, baseSlot } = this;
     index.decided(baseSlot);
     index.trimBelow(this.keptFrom);
-    for (let slot = baseSlot + 1; slot <= index.decidedUpTo; slot++)
+    for (let slot = Math.max(baseSlot, sealedUpTo) + 1; slot <= index.decidedUpTo; slot++)
       if (index.find(slot) === null && !this.#faulty.has(slot)) this.#faulty.set(slot, null);
     const faulty = [...this.#faulty]
       .filter(([slot]) => slot > baseSlot)

@@ -12,7 +12,8 @@ import { decodeMark, newMark } from './mark.ts';
 import { LogPlanner } from './planner.ts';
 import { emptyPosition } from './position.ts';
 import { saltOf } from './record.ts';
-import { entryAt, type RecoveredLog, recoverLog } from './scan.ts';
+import { entryAt, type RecoveredLog, type RecoveryOptions, recoverLog } from './scan.ts';
+import type { SealedFiles } from './sealed.ts';
 
 export const SEGMENT_BYTES = 8 * 1024;
 const BATCH_BYTES = 2 * 1024;
@@ -83,11 +84,19 @@ export class LogUnderTest {
   }
 
   recover(): RecoveredLog {
+    return recoverLog(...this.onDisk());
+  }
+
+  onDisk(): [SealedFiles, RecoveryOptions] {
     const mark = decodeMark(this.files.get(MARK_FILE) as Uint8Array, SALT);
     if (mark === null) throw new Error('no mark');
     const segments = [...this.files.keys()].map((file) => segmentOf(file.slice(4))).filter((found) => found !== null);
     const read = (segment: number) => this.files.get(segmentFile(segment)) as Uint8Array;
-    return recoverLog({ segments, read }, { salt: SALT, mark, segmentBytes: SEGMENT_BYTES });
+    const readStart = (segment: number, bytes: number) => read(segment).slice(0, bytes);
+    return [
+      { segments, read, readStart },
+      { salt: SALT, mark, segmentBytes: SEGMENT_BYTES },
+    ];
   }
 
   /** Restarts from `recovered`. */

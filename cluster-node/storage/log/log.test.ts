@@ -4,6 +4,7 @@ import type { Entry } from '../../contract/peer.ts';
 import { MARK_FILE, segmentFile, segmentOf } from './commands.ts';
 import { History, LogUnderTest, randomFrom, SEGMENT_BYTES } from './log-under-test.ts';
 import type { RecoveredLog } from './scan.ts';
+import { checkSealed, recoverUnsealed } from './sealed.ts';
 
 /** Nothing acknowledged is forgotten or wrong: it is there, or it is reported as faulty. */
 function expectNothingForgotten(log: LogUnderTest, recovered: RecoveredLog): void {
@@ -91,6 +92,38 @@ test('what the disk did to synced records is never forgotten: faulty slots, or a
   expect(verdicts.faulty).toBeGreaterThan(100);
   expect(verdicts.sound).toBeGreaterThan(20);
   expect(verdicts.amnesiac).toBeLessThan(120);
+});
+
+test('a start that skips sealed segments has every vote, and then finds the damage that a whole scan finds', () => {
+  const seen = { skipped: 0, damaged: 0, refused: 0 };
+  for (let seed = 1; seed <= 200; seed++) {
+    const { log, random } = grow(seed, 120);
+    log.stop();
+    const { promised, decidedUpTo, accepted, position } = log.recover();
+    for (let damages = random(3); damages > 0; damages--) damage(log, random);
+    const snapshotSlot = position.acceptedUpTo - random(100);
+    const found = recoverUnsealed(...log.onDisk(), snapshotSlot);
+    seen[found === null ? 'refused' : 'skipped'] += 1;
+    if (found === null) continue;
+    const whole = log.recover();
+    const about = `seed ${seed}`;
+    expect(whole.amnesia, about).toBeNull();
+    expect(found.log, about).toMatchObject({ promised, decidedUpTo, faulty: [], settle: whole.settle });
+    expect(isDeepStrictEqual(found.log.accepted, accepted), about).toBe(true);
+    expect({ ...found.log.position, segments: [] }, about).toEqual({ ...position, segments: [] });
+    for (const [at, { acceptedUpTo }] of position.segments.entries())
+      expect(found.log.position.segments[at]?.acceptedUpTo, about).toBeGreaterThanOrEqual(acceptedUpTo);
+    const placesAbove = (slot: number, { index }: RecoveredLog) =>
+      JSON.stringify([...log.accepted.keys()].map((each) => each > slot && index.find(each)));
+    expect(placesAbove(snapshotSlot, found.log), about).toBe(placesAbove(snapshotSlot, whole));
+    const steps = checkSealed(found.sealed, found.log.index);
+    let step = steps.next();
+    while (!step.done) step = steps.next(log.files.get(segmentFile(step.value ?? 0)) ?? null);
+    expect(step.value, about).toEqual(whole.damages.filter(({ kind }) => kind !== 'shortSegment'));
+    expect(placesAbove(0, found.log), about).toBe(placesAbove(0, whole));
+    if (step.value.length > 0) seen.damaged += 1;
+  }
+  expect(Math.min(...Object.values(seen))).toBeGreaterThan(20);
 });
 
 /** Flips, zeroes or misdirects bytes in the used part of the log, or removes a whole segment. */

@@ -21,7 +21,7 @@ import { LogLedger } from './ledger.ts';
 import type { Mark } from './mark.ts';
 import type { LogPosition, LogSegment } from './position.ts';
 import { frameOf, headerAt, isPayloadIntact, RECORD_HEADER_BYTES } from './record.ts';
-import { type Found, type Gap, lastHead, scanSegment } from './segment-scan.ts';
+import { type Found, type Gap, lastHead, scanInSteps } from './segment-scan.ts';
 
 export interface LogFiles {
   /** Segments whose file is there, in any order. */
@@ -34,6 +34,8 @@ export interface RecoveryOptions {
   readonly salt: number;
   readonly mark: Mark;
   readonly segmentBytes: number;
+  /** Entries up to this slot may be in segments that are not read (sealed.ts). */
+  readonly sealedUpTo?: Slot;
 }
 
 export interface RecoveredLog {
@@ -69,8 +71,13 @@ export interface Settle {
 
 export function recoverLog(files: LogFiles, options: RecoveryOptions): RecoveredLog {
   const segments = withoutStrays([...files.segments].sort((left, right) => left - right));
-  const scan = new LogScan(options, firstSegmentOf(segments, files, options.salt));
-  for (const segment of segments) scan.add(segment, files.read(segment));
+  return recoverFrom(firstSegmentOf(segments, files, options.salt), { ...files, segments }, options);
+}
+
+/** Reads the segments in the given order. None from `firstSegment` on may be missing. */
+export function recoverFrom(firstSegment: number, files: LogFiles, options: RecoveryOptions): RecoveredLog {
+  const scan = new LogScan(options, firstSegment);
+  for (const segment of files.segments) Array.from(scan.add(segment, files.read(segment)));
   return scan.finish((segment) => files.read(segment));
 }
 
@@ -98,7 +105,7 @@ function firstSegmentOf(segments: readonly number[], files: LogFiles, salt: numb
   return 1;
 }
 
-class LogScan {
+export class LogScan {
   readonly #options: RecoveryOptions;
   readonly #ledger: LogLedger;
   /** Everything found from the first item on that is not yet known to have been synced. */
@@ -123,7 +130,13 @@ class LogScan {
     this.#lastScanned = firstSegment - 1;
   }
 
-  add(segment: number, bytes: Uint8Array): void {
+  /** What the segments so far hold. */
+  get found(): Pick<RecoveredLog, 'index' | 'damages'> {
+    return this.#ledger;
+  }
+
+  /** Takes the next segment, in short steps. */
+  *add(segment: number, bytes: Uint8Array): Generator<void, void, void> {
     const { segmentBytes, salt } = this.#options;
     for (let missing = this.#lastScanned + 1; missing < segment; missing++) {
       const place = { segment: missing, offset: SEGMENT_START, endOffset: segmentBytes };
@@ -131,7 +144,7 @@ class LogScan {
     }
     this.#lastScanned = segment;
     let isFirst = true;
-    const usedEnd = scanSegment(bytes.subarray(0, segmentBytes), {
+    const usedEnd = yield* scanInSteps(bytes.subarray(0, segmentBytes), {
       segment,
       salt,
       minNumber: this.#nextNumber,
@@ -162,7 +175,7 @@ class LogScan {
           text: `the file has ${sizeBytes} of its ${this.#options.segmentBytes} bytes`,
         });
     const amnesia = this.#amnesia();
-    const outcome = ledger.finish();
+    const outcome = ledger.finish(this.#options.sealedUpTo ?? 0);
     const { knownDecidedUpTo } = ledger;
     const accepted = amnesia === null ? readEntries(outcome.wanted, read, this.#options.salt) : [];
     ledger.index.reopen(

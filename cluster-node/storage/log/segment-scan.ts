@@ -17,6 +17,8 @@ import {
 import { SEGMENT_START } from './batch.ts';
 
 const ZEROS = Buffer.alloc(64 * 1024);
+/** About a millisecond of small records. */
+const STEP_BYTES = 128 * 1024;
 
 export interface FoundRecord {
   readonly kind: 'record';
@@ -51,6 +53,15 @@ export interface SegmentScanOptions {
 
 /** Reports everything found, in file order. Returns the offset after the last non-zero byte. */
 export function scanSegment(bytes: Uint8Array, options: SegmentScanOptions): number {
+  const steps = scanInSteps(bytes, options);
+  for (;;) {
+    const { done, value } = steps.next();
+    if (done) return value;
+  }
+}
+
+/** Like `scanSegment`, for a caller that has other work between the steps. */
+export function* scanInSteps(bytes: Uint8Array, options: SegmentScanOptions): Generator<void, number, void> {
   const { segment, salt, onFound } = options;
   const frame = frameOf(bytes);
   let { minNumber, minLife } = options;
@@ -65,7 +76,11 @@ export function scanSegment(bytes: Uint8Array, options: SegmentScanOptions): num
     const head = isWhole && header.kind === 'head' ? headAt(frame, at + RECORD_HEADER_BYTES) : null;
     return { kind: 'record', header, isWhole, head, endOffset };
   };
-  for (let at = SEGMENT_START; ; ) {
+  for (let at = SEGMENT_START, stepEnd = STEP_BYTES; ; ) {
+    if (at >= stepEnd) {
+      stepEnd = at + STEP_BYTES;
+      yield;
+    }
     const found = recordAt(at);
     if (found !== null) {
       onFound(found);

@@ -1,0 +1,39 @@
+/** Checks what the start has put off, once the node serves: the sealed segments, and the SHA-256 of its snapshot. */
+import type { Logger } from 'pino';
+import type { Slot } from '../../contract/ballot.ts';
+import { DataDamagedError, isMissing, isOutOfDescriptors, SnapshotDigestError } from '../../storage/errors.ts';
+import type { SnapshotStore } from '../../storage/snapshot-store.ts';
+import type { Storage } from '../../storage/storage.ts';
+import type { EventLog } from '../events/event-log.ts';
+import type { Snapshots } from './snapshots.ts';
+
+export interface LateCheckParts {
+  readonly storage: Pick<Storage, 'sealed' | 'trimBelow'>;
+  readonly store: Pick<SnapshotStore, 'checkAgain'>;
+  readonly snapshots: Pick<Snapshots, 'renew'>;
+  readonly eventLog: Pick<EventLog, 'onDamages'>;
+  readonly logger: Pick<Logger, 'error'>;
+  readonly onStateDiverged: (reason: string, trustedUpTo: Slot) => void;
+}
+
+/** `snapshotSlot`: the snapshot that the state was built from. Throws LogClosedError, or the system's error. */
+export async function checkLate(snapshotSlot: Slot, parts: LateCheckParts): Promise<void> {
+  const { storage, store, snapshots, eventLog, logger } = parts;
+  const snapshot = await store.checkAgain(snapshotSlot).catch((error: unknown) => {
+    // Later snapshots may have replaced it.
+    if (isMissing(error) || isOutOfDescriptors(error)) return null;
+    throw error;
+  });
+  if (snapshot instanceof SnapshotDigestError) return parts.onStateDiverged(snapshot.message, snapshotSlot - 1);
+  await storage.sealed.run();
+  const { damages } = storage.sealed;
+  eventLog.onDamages(damages, false);
+  if (snapshot instanceof DataDamagedError) {
+    logger.error({ err: snapshot }, 'the snapshot was damaged after the start; writing another');
+    snapshots.renew();
+  } else if (damages.length > 0) {
+    // These segments can no longer stand in for the snapshot, so a second snapshot takes their place.
+    snapshots.renew();
+    if (snapshot !== null) await storage.trimBelow(snapshotSlot, 0);
+  }
+}

@@ -1,0 +1,47 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pino } from 'pino';
+import { expect, onTestFinished, test } from 'vitest';
+import { firstConfiguration } from '../../contract/configuration.ts';
+import { KeyValueMachine } from '../../machine/machine.ts';
+import { helloOf } from '../../peer/codec.ts';
+import { openSnapshotStore } from '../../storage/snapshot-store.ts';
+import { Alarms } from '../events/alarms.ts';
+import { Snapshots } from './snapshots.ts';
+import { StateAudit } from './state-audit.ts';
+
+const self = { memberSlot: 1, nodeId: 'n-test0001', name: 'node-1', address: '127.0.0.1', peerPort: 1, clientPort: 2 };
+
+test('the newest snapshot that falls due during another is written next, and an extra one trims nothing', async () => {
+  const dataDir = mkdtempSync(join(tmpdir(), 'synod-snapshots-'));
+  onTestFinished(() => rmSync(dataDir, { recursive: true }));
+  const clusterId = 'c-test0001';
+  const rule = { slotInterval: 1024, minBytes: 0, maxSlots: 1024 };
+  const done: string[] = [];
+  const snapshots = new Snapshots({
+    store: await openSnapshotStore({ dataDir, clusterId }),
+    hello: helloOf(self, { clusterId, incarnation: 'first', log: { syncedUpTo: 0 } }),
+    tls: { ca: '', cert: '', key: '' },
+    rule,
+    logger: pino({ enabled: false }),
+    recorder: { event: () => undefined },
+    peers: () => [],
+    audit: new StateAudit(1),
+    alarms: new Alarms({ record: () => undefined }),
+    trim: (slot) => done.push(`trim ${slot}`),
+  });
+  const machine = new KeyValueMachine(rule);
+  const takeAt = (slot: number) =>
+    new Promise((resolve) => {
+      while (machine.appliedUpTo < slot) machine.apply(machine.appliedUpTo + 1, new Uint8Array(0));
+      snapshots.take(machine, firstConfiguration([self]), (taken) => {
+        done.push(`took ${taken.slot}`);
+        setImmediate(resolve);
+      });
+    });
+  await [1024, 2048, 3072, 3100].map(takeAt)[2];
+  await takeAt(3200);
+  await takeAt(4096);
+  expect(done).toEqual(['took 1024', 'took 3072', 'trim 1024', 'took 3200', 'took 4096', 'trim 3072']);
+});

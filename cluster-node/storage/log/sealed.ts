@@ -1,0 +1,99 @@
+/**
+ * A start that skips the *sealed* segments: those at the log's beginning whose slots are all decided and in a snapshot.
+ *
+ * No vote rests on them. The head that begins the next segment has the promise, and proves that they accepted no higher
+ * slot; trimming relies on the same. If anything is unusual, nothing is skipped.
+ */
+import type { Slot } from '../../contract/ballot.ts';
+import { SEGMENT_START } from './batch.ts';
+import type { EntryIndex } from './entry-index.ts';
+import { headAt } from './head.ts';
+import { frameOf, headerAt, isPayloadIntact, RECORD_HEADER_BYTES } from './record.ts';
+import { type LogFiles, LogScan, type RecoveredLog, type RecoveryOptions, recoverFrom } from './scan.ts';
+
+export interface SealedFiles extends LogFiles {
+  /** A copy of the first bytes of a segment. */
+  readStart(segment: number, bytes: number): Uint8Array;
+}
+
+/** The head that begins a segment. It describes all segments before. */
+interface Seal {
+  readonly segment: number;
+  readonly number: number;
+  readonly acceptedUpTo: Slot;
+  /** The segment up to the end of this head. */
+  readonly bytes: Uint8Array;
+}
+
+export interface Sealed {
+  /** The segments from this one up to the seal's were skipped. */
+  readonly firstSegment: number;
+  readonly seal: Seal;
+  readonly options: RecoveryOptions;
+}
+
+/** Like `recoverLog`, but the index lacks the sealed entries. null: the whole log must be read. */
+export function recoverUnsealed(
+  files: SealedFiles,
+  options: RecoveryOptions,
+  snapshotSlot: Slot,
+): { readonly log: RecoveredLog; readonly sealed: Sealed } | null {
+  const segments = files.segments.toSorted((left, right) => left - right);
+  const [firstSegment = 1] = segments;
+  if (snapshotSlot === 0 || segments.some((segment, at) => segment !== firstSegment + at)) return null;
+  const seals: Seal[] = [];
+  for (const segment of segments.slice(1)) {
+    const next = sealOf(files, segment, options.salt);
+    if (next === null || next.acceptedUpTo > snapshotSlot || next.number > options.mark.upTo) break;
+    seals.push(next);
+  }
+  const seal = seals.at(-1);
+  if (seal === undefined) return null;
+  const log = recoverFrom(
+    seal.segment,
+    { ...files, segments: segments.slice(seals.length) },
+    {
+      ...options,
+      sealedUpTo: seal.acceptedUpTo,
+    },
+  );
+  const isSound =
+    log.amnesia === null && log.faulty.length === 0 && log.damages.every(({ kind }) => kind === 'tornTail');
+  if (!isSound || log.decidedUpTo < seal.acceptedUpTo || log.position.firstSegment !== firstSegment) return null;
+  const known = log.position.segments.map((one, at) => ({ ...one, acceptedUpTo: (seals[at] ?? one).acceptedUpTo }));
+  return { log: { ...log, position: { ...log.position, segments: known } }, sealed: { firstSegment, seal, options } };
+}
+
+function sealOf(files: SealedFiles, segment: number, salt: number): Seal | null {
+  const payloadAt = SEGMENT_START + RECORD_HEADER_BYTES;
+  const header = headerAt(frameOf(files.readStart(segment, payloadAt)), SEGMENT_START, salt);
+  if (header?.kind !== 'head' || header.segment !== segment || header.offset !== SEGMENT_START) return null;
+  const frame = frameOf(files.readStart(segment, payloadAt + header.payloadBytes));
+  if (!isPayloadIntact(frame, SEGMENT_START, header)) return null;
+  return { segment, number: header.number, acceptedUpTo: headAt(frame, payloadAt).acceptedUpTo, bytes: frame.bytes };
+}
+
+const SLOTS_PER_STEP = 8192;
+
+/**
+ * Checks the skipped segments in short steps, adds their intact entries to `index`, and returns the damage. When it
+ * yields a segment's number, it must be given the bytes, or null if the file is gone.
+ */
+export function* checkSealed(
+  { firstSegment, seal, options }: Sealed,
+  index: EntryIndex,
+): Generator<number | null, RecoveredLog['damages'], Uint8Array | null> {
+  const scan = new LogScan(options, firstSegment);
+  for (let segment = firstSegment; segment <= seal.segment; segment++) {
+    // The seal says what lost records before it were, so that no earlier value of their slots is used.
+    const bytes = segment === seal.segment ? seal.bytes : yield segment;
+    if (bytes !== null) for (const _ of scan.add(segment, bytes)) yield null;
+  }
+  for (let slot = index.firstSlot; slot <= seal.acceptedUpTo; slot++) {
+    const place = scan.found.index.find(slot);
+    // The slot is decided, so the ballot does not matter, and a later record stays in force.
+    if (place !== null && slot >= index.firstSlot) index.accepted(slot, 0, place);
+    if (slot % SLOTS_PER_STEP === 0) yield null;
+  }
+  return scan.found.damages;
+}

@@ -1,0 +1,83 @@
+/** Reads the log's files at a start, and prepares them for writing. */
+import { open, readdir, readFile, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import type { Slot } from '../contract/ballot.ts';
+import { DataDamagedError, WHEN_REPLACED } from './errors.ts';
+import { readInto, syncFolder, writeFully } from './files.ts';
+import { LOG_FOLDER, MARK_FILE, segmentFile, segmentOf } from './log/commands.ts';
+import { decodeMark, type Mark } from './log/mark.ts';
+import { type RecoveredLog, recoverLog, type Settle } from './log/scan.ts';
+import { recoverUnsealed, type Sealed, type SealedFiles } from './log/sealed.ts';
+import { productSizes, segmentMemory } from './sizes.ts';
+
+export interface OpenedLog {
+  readonly log: RecoveredLog;
+  /** null: no segment was skipped. */
+  readonly sealed: Sealed | null;
+}
+
+/** For a folder that has a superblock. Throws DataDamagedError if a vote may be lost, and changes nothing then. */
+export async function openLog(dataDir: string, salt: number, snapshotSlot: Slot): Promise<OpenedLog> {
+  const options = { salt, mark: await readMark(dataDir, salt), segmentBytes: productSizes.segmentBytes };
+  const memory = segmentMemory();
+  const pathOf = (segment: number) => join(dataDir, segmentFile(segment));
+  const files: SealedFiles = {
+    segments: await segmentsIn(dataDir),
+    read: (segment) => readInto(memory, pathOf(segment)),
+    readStart: (segment, bytes) => readInto(Buffer.alloc(bytes), pathOf(segment)),
+  };
+  const opened = recoverUnsealed(files, options, snapshotSlot) ?? { log: recoverLog(files, options), sealed: null };
+  if (opened.log.amnesia !== null) throw amnesiac(dataDir, opened.log);
+  await settle(dataDir, opened.log.settle);
+  return opened;
+}
+
+async function readMark(dataDir: string, salt: number): Promise<Mark> {
+  const path = join(dataDir, MARK_FILE);
+  const file = await readFile(path).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return null;
+    throw error;
+  });
+  const mark = file && decodeMark(file, salt);
+  if (mark !== null) return mark;
+  throw new DataDamagedError(
+    `${path} ${file === null ? 'is gone' : 'does not check'}: it says how far the log reached, and without it lost promises ` +
+      `cannot be told from none. Replace the node: ${WHEN_REPLACED}.`,
+  );
+}
+
+export async function segmentsIn(dataDir: string): Promise<number[]> {
+  const names = await readdir(join(dataDir, LOG_FOLDER)).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return [];
+    throw error;
+  });
+  return names.map(segmentOf).filter((segment) => segment !== null);
+}
+
+function amnesiac(dataDir: string, { amnesia, damages }: RecoveredLog): DataDamagedError {
+  const places = damages.slice(0, 3).map(({ file, offset, kind }) => `${file}, offset ${offset}: ${kind}`);
+  const where = places.length > 0 ? ` (${places.join('; ')})` : '';
+  return new DataDamagedError(
+    `${dataDir} has lost what this node promised: ${amnesia}${where}. The node stays down so that it breaks no promise; ` +
+      `replace it, ${WHEN_REPLACED}. \`synod-node inspect\` shows what is damaged.`,
+  );
+}
+
+/**
+ * Zeros a torn tail and syncs the records before it: a process that was killed may have left them in the page cache
+ * only.
+ */
+async function settle(dataDir: string, { file, offset, zeroBytes, sizeBytes, remove }: Settle): Promise<void> {
+  const path = join(dataDir, file);
+  const handle = await open(path, 'r+');
+  try {
+    const { size } = await handle.stat();
+    await writeFully(handle, Buffer.alloc(zeroBytes), offset);
+    if (size < sizeBytes) await writeFully(handle, Buffer.alloc(sizeBytes - size), size);
+    await handle.sync();
+  } finally {
+    await handle.close();
+  }
+  for (const unused of remove) await rm(join(dataDir, unused), { force: true });
+  await syncFolder(dirname(path));
+}
