@@ -8,6 +8,8 @@ export interface Size {
   readonly rounds: number;
   /** The share of the full work. */
   readonly share: number;
+  /** The size of the store in sized-rows.ts. */
+  readonly megabytes: number;
 }
 
 export interface ClientRow {

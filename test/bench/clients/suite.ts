@@ -3,8 +3,9 @@
  * service discovery do. etcd's Go client drives them over TLS, turn about. All rows together write over 10 GB.
  *
  *   --etcd PATH    the etcd to compare with; by default ~/.cache/synod-test/etcd-3.6/etcd if that exists, else etcd 3.5
- *   --only ROWS    names from rows.ts, with commas between them; all by default
+ *   --only ROWS    names from rows.ts and sized-rows.ts, with commas between them; all by default
  *   --rounds N     how often each row is measured (3); the table has the medians
+ *   --megabytes N  the size of the store in the sized rows (30)
  *   --short        a fifth of the work: shows that a row runs, but its figures are not those of the manual
  *   --alone        without etcd
  *   --json         for machines
@@ -22,6 +23,7 @@ import { peerEtcd, peerName } from '../peer-etcd.ts';
 import { buildLoad, measureLoad } from './go-load.ts';
 import { type Result, resultOf, resultTable } from './results.ts';
 import { type ClientRow, clientRows } from './rows.ts';
+import { sizedRows } from './sized-rows.ts';
 
 const SHORT_SHARE = 0.2;
 const WARM_UP_CALLS = 20_000;
@@ -93,12 +95,14 @@ function linesOf({ peer, rounds, rows, isShort, failures }: Report): string[] {
 
 function parseOptions(args: readonly string[]) {
   const flag = { type: 'boolean', default: false } as const;
-  const names = clientRows.map(({ name }) => name);
+  const allRows = [...clientRows, ...sizedRows];
+  const names = allRows.map(({ name }) => name);
   const { values } = parseArgs({
     args: [...args],
     options: {
       only: { type: 'string', default: names.join(',') },
       rounds: { type: 'string', default: '3' },
+      megabytes: { type: 'string', default: '30' },
       short: flag,
       alone: flag,
       json: flag,
@@ -107,6 +111,12 @@ function parseOptions(args: readonly string[]) {
   const only = values.only.split(',');
   const unknown = only.find((name) => !names.includes(name));
   if (unknown !== undefined) throw new Error(`--only ${unknown}: the rows are ${names.join(', ')}`);
-  const rows: ClientRow[] = clientRows.filter(({ name }) => only.includes(name));
-  return { ...values, rows, rounds: parseCount('rounds', values.rounds), share: values.short ? SHORT_SHARE : 1 };
+  const rows: ClientRow[] = allRows.filter(({ name }) => only.includes(name));
+  return {
+    ...values,
+    rows,
+    megabytes: parseCount('megabytes', values.megabytes),
+    rounds: parseCount('rounds', values.rounds),
+    share: values.short ? SHORT_SHARE : 1,
+  };
 }

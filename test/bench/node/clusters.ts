@@ -120,7 +120,7 @@ function synodNode(node: TestNode, clientFiles: ClientFiles | null): BenchNode {
     dir: node.dir,
     clientPort: node.member.clientPort,
     hasEnded: () => node.hasEnded,
-    pid: async () => (await node.sample()).pid,
+    pid: () => Promise.resolve(node.pid),
     start: () => node.start(),
     kill: () => node.kill(),
   };
