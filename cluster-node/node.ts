@@ -135,6 +135,7 @@ export class SynodNode {
       onMemberCall: (from, call) => {
         if ('id' in call) memberChanges.onCall(from, call);
         else if ('maintenance' in call) this.#turns.hear(from, call.maintenance);
+        else if ('leaseAges' in call) this.#port.leases.clock.hear(call.leaseAges);
         else this.#placement.onCall(from, call);
       },
       onGossip: (from, gossip) => this.#alerts.hear(from, gossip),

@@ -23,9 +23,14 @@ const changeCallSchema = z.union([
 ]);
 export type ChangeCall = z.infer<typeof changeCallSchema>;
 
+/** Slots that renewed leases, each with the milliseconds that those leases have used at least. */
+const slotAgesSchema = z.array(z.tuple([z.number(), z.number().min(0)]));
+export type SlotAges = z.infer<typeof slotAgesSchema>;
+
 /** A node ignores calls that it does not know. */
 const memberCallSchema = z.union([
   z.object({ log: logReportSchema }),
+  z.object({ leaseAges: slotAgesSchema }),
   changeCallSchema,
   siteCallSchema,
   z.object({ maintenance: turnMessageSchema }),
@@ -35,7 +40,7 @@ export type MemberCall = z.infer<typeof memberCallSchema>;
 /** Only the thread for alerts reads the text. Nodes of earlier releases ignore it. */
 const gossipSchema = z.object({ alerts: z.string() });
 export type Gossip = z.infer<typeof gossipSchema>;
-const frameSchema = z.union([gossipSchema, memberCallSchema]);
+const frameSchema = z.union([memberCallSchema, gossipSchema]);
 
 /** A `MemberCall` on a connection between nodes. Only for peers of the current release (peer/release.ts). */
 export interface MemberCallFrame {

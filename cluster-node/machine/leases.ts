@@ -7,12 +7,11 @@ import type { Slot } from '../contract/ballot.ts';
 import type { KeyText } from './ordered-map.ts';
 import { mixed } from './running-checksum.ts';
 
-/** When a lease expires by this node's clock. This is local to the node and not part of the replicated state. */
+/** When a lease was renewed by this node's clock. This is local to the node and not part of the replicated state. */
 export interface Reckoning {
-  /** The slot of the renewal that it counts from. `epoch` changes whenever the clock restarts all leases. */
+  /** The slot of the renewal that it counts from. */
   readonly renewedAt: Slot;
-  readonly epoch: number;
-  readonly endsAtMs: number;
+  readonly sinceMs: number;
 }
 
 export interface Lease {

@@ -4,7 +4,7 @@
  * subclass: node.ts for a drill, and test/simulation/node.ts for the search for bugs.
  */
 import type { Random } from '../basics/random.ts';
-import type { MemberSlot } from '../contract/ballot.ts';
+import type { Ballot, MemberSlot } from '../contract/ballot.ts';
 import type { ConfigurationChange } from '../contract/configuration.ts';
 import type { PeerMessage } from '../contract/peer.ts';
 import type { PaxosCore } from '../paxos/core.ts';
@@ -54,6 +54,10 @@ export abstract class SimulatedRuntime {
 
   get isUp(): boolean {
     return this.#core !== null;
+  }
+
+  get leaderBallot(): Ballot {
+    return this.#core?.leaderBallot ?? 0;
   }
 
   status(): CoreStatus | null {

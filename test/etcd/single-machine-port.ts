@@ -33,7 +33,7 @@ export class SingleMachinePort implements NodePort {
   readonly nextMemberSlot = 3;
   readonly minLeaseSeconds = 2;
   readonly takenBackTo = 0;
-  readonly #leases = new LeaseWarden(this);
+  readonly #leases = new LeaseWarden(this, { ballot: () => 1, leads: () => true, tellPeers: () => undefined });
   readonly leaderBallot = 1025;
   /** Set: proposals and barriers are refused with it. */
   failure: NodeUnavailableError | null = null;
@@ -78,7 +78,7 @@ export class SingleMachinePort implements NodePort {
 
   /** The time of leases passes. */
   tick(nowMs: number): void {
-    this.#leases.tick(nowMs, () => true);
+    this.#leases.tick(nowMs);
   }
 
   leaseSecondsLeft(id: bigint): number | null {

@@ -14,6 +14,8 @@ export interface Arguments {
   readonly recovery: boolean;
   /** Likewise, disks that forget what they have confirmed. */
   readonly forgetting: boolean;
+  /** Likewise, leases under changing leaders. */
+  readonly leases: boolean;
   /** Only these of the seed's faults happen. */
   readonly only: readonly number[] | null;
   readonly json: boolean;
@@ -26,6 +28,7 @@ export const USAGE = `use: --seeds N [--seed FIRST] [--minutes M] [--json]     r
      --controls [--seeds N] [--json]                    finds every known bug
      --recovery [--controls] [--seeds N] [--seed FIRST] [--json]   the same for recoveries from a lost majority
      --forgetting [--controls] [--seeds N] [--seed FIRST] [--json] the same for disks that forget confirmed writes
+     --leases [--controls] [--seeds N] [--seed FIRST] [--json]     the same for leases under changing leaders
      fleet --help                                       operators who change a simulated fleet
 known bugs: ${Object.keys(CONTROLS).join(', ')}
 `;
@@ -43,6 +46,7 @@ export function parseArguments(argv: readonly string[]): Arguments | string {
         control: { type: 'string' },
         recovery: { type: 'boolean', default: false },
         forgetting: { type: 'boolean', default: false },
+        leases: { type: 'boolean', default: false },
         only: { type: 'string' },
         json: { type: 'boolean', default: false },
         trace: { type: 'boolean', default: false },
@@ -58,10 +62,11 @@ export function parseArguments(argv: readonly string[]): Arguments | string {
     if (only?.some((index) => !Number.isSafeInteger(index))) return '--only takes numbers of faults';
     const control = values.control ?? null;
     if (control !== null && !isControl(control)) return `there is no known bug "${control}"`;
-    const { controls, recovery, forgetting, json, trace } = values;
-    if ((recovery || forgetting) && ((recovery && forgetting) || trace || (control ?? only ?? minutes) !== null))
-      return `--${recovery ? 'recovery' : 'forgetting'} takes only --controls, --seeds, --seed and --json`;
-    return { seeds, firstSeed, minutes, controls, control, recovery, forgetting, only, json, trace };
+    const { controls, recovery, forgetting, leases, json, trace } = values;
+    const stories = (['recovery', 'forgetting', 'leases'] as const).filter((story) => values[story]);
+    if (stories.length > 0 && (stories.length > 1 || trace || (control ?? only ?? minutes) !== null))
+      return `--${stories[0]} takes only --controls, --seeds, --seed and --json`;
+    return { seeds, firstSeed, minutes, controls, control, recovery, forgetting, leases, only, json, trace };
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }

@@ -4,6 +4,7 @@
  */
 import { nextBallot, type Slot } from '../../cluster-node/contract/ballot.ts';
 import type { Configuration } from '../../cluster-node/contract/configuration.ts';
+import type { SlotAges } from '../../cluster-node/contract/member-call.ts';
 import type { DurableRecord, RecoveredState } from '../../cluster-node/paxos/interface.ts';
 import { countingQuorums } from '../../cluster-node/paxos/quorum.ts';
 import { PAXOS_RULES, type PaxosRules } from '../../cluster-node/paxos/rules.ts';
@@ -17,6 +18,10 @@ export interface Control extends MachineRules {
   readonly readsBeforeApplied: boolean;
   /** How fast the clocks run that end leases. */
   readonly leaseClockRate: number;
+  /** Each new leader gives all leases their full time again. */
+  readonly restartsLeases: boolean;
+  /** What a node tells the others of the time that leases have used. */
+  toldAges(ages: SlotAges): SlotAges;
   /** The decided slot is stored separately from the log, and reaches the disk first. */
   readonly decidedApart: boolean;
   /** Nodes are configured without limits. */
@@ -48,6 +53,8 @@ export const CORRECT: Control = {
   retriedRequests: 'ignored',
   endsRenewedLeases: false,
   leaseClockRate: 1,
+  restartsLeases: false,
+  toldAges: (ages) => ages,
   decidedApart: false,
   isUnbounded: false,
   reportsAll: false,

@@ -2,9 +2,9 @@
  * Clients that take and renew locks, the clocks that expire their leases, and checks that each holder's belief is true.
  */
 import type { Random } from '../../cluster-node/basics/random.ts';
-import type { MemberSlot, Slot } from '../../cluster-node/contract/ballot.ts';
+import type { Ballot, MemberSlot, Slot } from '../../cluster-node/contract/ballot.ts';
 import type { RequestId } from '../../cluster-node/contract/peer.ts';
-import { LeaseClock } from '../../cluster-node/runtime/clients/lease-clock.ts';
+import { LeaseClock, type LeaseTimes } from '../../cluster-node/runtime/clients/lease-clock.ts';
 import { Violation } from '../../cluster-node/simulator/violation.ts';
 import type { EndedLock, LockAction } from './lock-table.ts';
 import { encodeCommand, numberOf, type RegisterMachine } from './register-machine.ts';
@@ -53,19 +53,27 @@ export interface LockClientParts {
   readonly propose: (request: RequestId, value: Uint8Array) => void;
 }
 
+interface Leadership {
+  readonly ballot: Ballot;
+  readonly leads: () => boolean;
+}
+
 const LOCKS = 3;
-/** Checks more often than the product, so that more expiries race with renewals. */
-const CLOCK_PASS_MS = 20;
+/** Shorter than the product's, like the leases, and so that more expiries race with renewals. */
+export const LEASE_TIMES: LeaseTimes = { passMs: 20, graceMs: 600, extensionMs: { min: 300, max: 900 } };
+const TELL_EVERY_MS = 100;
 const GIVE_UP_MS = 3000;
 
 /** One client of a node that wants a lock now and then, and the clock of that node. */
 export class LockClient {
   readonly #parts: LockClientParts;
-  #clock = new LeaseClock(CLOCK_PASS_MS);
+  clock = new LeaseClock(LEASE_TIMES);
   /** Requests in flight, by sequence. */
   readonly #sent = new Map<number, Sent>();
   #held: { readonly lock: number; readonly lease: number; renewalsLeft: number } | null = null;
   #renewsAtMs = 0;
+  #toldAtMs = 0;
+  #ballot: Ballot = 0;
 
   constructor(parts: LockClientParts) {
     this.#parts = parts;
@@ -73,17 +81,23 @@ export class LockClient {
 
   /** The node has restarted. Its client may still believe that it has the lock, but no longer renews it. */
   reset(): void {
-    this.#clock = new LeaseClock(CLOCK_PASS_MS);
+    this.clock = new LeaseClock(LEASE_TIMES);
     this.#sent.clear();
     this.#held = null;
   }
 
   /** Call this often. `localMs`: the node's clock. */
-  tick(machine: RegisterMachine, leads: () => boolean, localMs: number): void {
+  tick(machine: RegisterMachine, leadership: Leadership, localMs: number): void {
     const { world } = this.#parts;
     const { lockTtlMs } = world.mix;
     if (lockTtlMs === null) return;
-    this.#endLeases(machine, leads, localMs * world.control.leaseClockRate);
+    if (world.control.restartsLeases && leadership.ballot !== this.#ballot) {
+      this.clock = new LeaseClock(LEASE_TIMES);
+      for (const lease of machine.locks.leases.all()) lease.reckoning = null;
+    }
+    this.#ballot = leadership.ballot;
+    this.#endLeases(machine, leadership, localMs * world.control.leaseClockRate);
+    if (world.nowMs - this.#toldAtMs >= TELL_EVERY_MS) this.#tellAges();
     if (!world.isCalm) this.#want(lockTtlMs);
   }
 
@@ -116,8 +130,16 @@ export class LockClient {
     if (action.kind === 'renew' && action.lease === this.#held?.lease) this.#believe(machine, atMs);
   }
 
-  #endLeases(machine: RegisterMachine, leads: () => boolean, nowMs: number): void {
-    const ends = this.#clock.look(machine.locks.leases, leads, nowMs);
+  /** They arrive at once, which is the worst case: any delay makes leases last longer. */
+  #tellAges(): void {
+    const { world, member } = this.#parts;
+    this.#toldAtMs = world.nowMs;
+    const ages = world.control.toldAges(this.clock.ages());
+    for (const [to, peer] of world.receivers) if (to !== member && world.network.reaches(member, to)) peer.hearAges(ages);
+  }
+
+  #endLeases(machine: RegisterMachine, { ballot, leads }: Leadership, nowMs: number): void {
+    const ends = this.clock.look(machine.locks.leases, ballot, nowMs);
     if (ends.length === 0 || !leads() || [...this.#sent.values()].some(({ action }) => action.kind === 'end')) return;
     for (const { id, renewedAt } of ends) this.#send({ kind: 'end', lease: Number(id), renewedAt });
   }

@@ -9,6 +9,7 @@ import { inWords } from './fault-schedule.ts';
 import { runFleet } from './fleet/fleet-command.ts';
 import { FORGETTING_CONTROLS } from './forgetting/controls.ts';
 import { simulateForgetting } from './forgetting/simulate-forgetting.ts';
+import { LEASE_CONTROLS, simulateLeases } from './leases/simulate-leases.ts';
 import { minimise } from './minimise.ts';
 import { RECOVERY_CONTROLS } from './recovery/controls.ts';
 import { simulateRecovery } from './recovery/simulate-recovery.ts';
@@ -38,6 +39,7 @@ async function main(): Promise<number> {
   if (given.recovery) return runStories({ simulate: simulateRecovery, controls: RECOVERY_CONTROLS }, given, write);
   if (given.forgetting)
     return runStories({ simulate: simulateForgetting, controls: FORGETTING_CONTROLS }, given, write);
+  if (given.leases) return runStories({ simulate: simulateLeases, controls: LEASE_CONTROLS }, given, write);
   if (given.controls) return await findControls(given);
   return await runSeeds(given);
 }

@@ -3,6 +3,7 @@
  * clients. It shows every step to the checker, and has the bug of the control, if there is one.
  */
 import type { MemberSlot, Slot } from '../../cluster-node/contract/ballot.ts';
+import type { SlotAges } from '../../cluster-node/contract/member-call.ts';
 import { MORE_ON_REQUEST, type PeerMessage } from '../../cluster-node/contract/peer.ts';
 import { PaxosCore } from '../../cluster-node/paxos/core.ts';
 import type { Effect, Input, RecoveredState } from '../../cluster-node/paxos/interface.ts';
@@ -123,6 +124,10 @@ export class SeededNode extends SimulatedRuntime {
     super.calm();
   }
 
+  hearAges(ages: SlotAges): void {
+    if (this.isUp) this.clients.locks.clock.hear(ages);
+  }
+
   snapshots(): readonly Snapshot[] {
     return this.isUp ? this.replica.snapshots.all : [];
   }
@@ -171,8 +176,10 @@ export class SeededNode extends SimulatedRuntime {
 
   protected override tick(): void {
     super.tick();
-    if (this.ticks % TICKS_PER_LEASE_LOOK === 0)
-      this.clients.locks.tick(this.machine, () => this.status()?.role === 'leader', this.localMs);
+    if (this.ticks % TICKS_PER_LEASE_LOOK === 0) {
+      const leadership = { ballot: this.leaderBallot, leads: () => this.status()?.role === 'leader' };
+      this.clients.locks.tick(this.machine, leadership, this.localMs);
+    }
     if (!this.#world.isCalm) for (const request of this.clients.giveUp()) this.give({ kind: 'abandon', request });
   }
 

@@ -1,4 +1,4 @@
-/** Runs the simulations that play one kind of story: `npm run sim -- --recovery`, and `--forgetting`. */
+/** Runs the simulations that play one kind of story: `npm run sim -- --recovery`, `--forgetting` and `--leases`. */
 import type { Arguments } from './arguments.ts';
 
 const DEFAULT_SEEDS = 500;

@@ -1,6 +1,7 @@
 /** The world of one seed: its mix of faults, its network, and the checkers that watch all nodes. */
 import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
 import { type Configuration, firstConfiguration, votersOf } from '../../cluster-node/contract/configuration.ts';
+import type { SlotAges } from '../../cluster-node/contract/member-call.ts';
 import type { PeerMessage } from '../../cluster-node/contract/peer.ts';
 import { majorityQuorums } from '../../cluster-node/paxos/quorum.ts';
 import type { PaxosRules } from '../../cluster-node/paxos/rules.ts';
@@ -17,6 +18,7 @@ import { Trace } from './trace.ts';
 
 interface Receiver {
   receive(from: MemberSlot, message: PeerMessage): void;
+  hearAges(ages: SlotAges): void;
   /** The snapshots that it can serve, newest first; none while it is down. */
   snapshots(): readonly Snapshot[];
 }

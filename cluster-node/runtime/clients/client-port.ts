@@ -32,7 +32,7 @@ import { snapshotSource } from './snapshot-source.ts';
 import type { LargeWrites } from '../state/large-writes.ts';
 import type { ReplicaCheck } from '../state/replica-check.ts';
 import type { StateKeeper } from '../state/state-keeper.ts';
-import { mayProposeOwn } from './own-proposals.ts';
+import { isOnlyGeneration, mayProposeOwn } from './own-proposals.ts';
 
 /** Maximum number of client requests that may wait at this node; further ones are told to try later. */
 const MAX_PENDING_CALLS = 20_000;
@@ -61,7 +61,7 @@ export interface ClientPortParts {
   readonly memory: Pick<MemoryWatch, 'isShort' | 'quotaBytes'>;
   readonly handover: Handover;
   readonly placement: Pick<LeaderPlacement, 'choose'>;
-  readonly links: Pick<PeerLinks, 'releaseOf' | 'isConnected' | 'expectAt' | 'isOvertaken'>;
+  readonly links: Pick<PeerLinks, 'releaseOf' | 'isConnected' | 'expectAt' | 'isOvertaken' | 'sendCall'>;
   readonly largeWrites: Pick<LargeWrites, 'wereMade'>;
   readonly alarms: Alarms;
   readonly memberChanges: MemberChanges;
@@ -72,15 +72,23 @@ export interface ClientPortParts {
 export class ClientPort implements NodePort {
   readonly watches: Watches;
   readonly passwords = new ThreadedPasswords();
+  readonly leases: LeaseWarden;
   isStopping = false;
   readonly #parts: ClientPortParts;
-  readonly #leases: LeaseWarden;
   readonly #caughtUp: CaughtUpWatch;
   readonly #compactor: AutoCompactor | undefined;
+  readonly #leads = () => mayProposeOwn(this.#parts.loop.status(), this.#parts.config);
 
   constructor(parts: ClientPortParts) {
     this.#parts = parts;
-    this.#leases = new LeaseWarden(this);
+    this.leases = new LeaseWarden(this, {
+      ballot: () => (isOnlyGeneration(this.machine.appliedUpTo, parts.config) ? this.leaderBallot : 0),
+      leads: this.#leads,
+      tellPeers: (leaseAges) => {
+        for (const member of parts.membership.slots)
+          if (member !== parts.self.memberSlot) parts.links.sendCall(member, { leaseAges });
+      },
+    });
     this.#caughtUp = new CaughtUpWatch({
       read: (timeoutMs) => parts.pending.ownRead(timeoutMs),
       hasLeader: () => this.#refusal() === null && parts.loop.status().believedLeader !== 0,
@@ -106,9 +114,8 @@ export class ClientPort implements NodePort {
   /** Call this often; `nowMs` is monotonic. */
   tick(nowMs: number): void {
     this.#parts.pending.expire();
-    const leads = () => mayProposeOwn(this.#parts.loop.status(), this.#parts.config);
-    this.#leases.tick(nowMs, leads);
-    this.#compactor?.tick(nowMs, leads);
+    this.leases.tick(nowMs);
+    this.#compactor?.tick(nowMs, this.#leads);
     this.#caughtUp.tick();
     const { alarms } = this.#parts;
     if (this.machine.admin.alarms.length === 0)
@@ -156,7 +163,7 @@ export class ClientPort implements NodePort {
   }
 
   leaseSecondsLeft(id: bigint): number | null {
-    return this.#leases.secondsLeft(id);
+    return this.leases.secondsLeft(id);
   }
 
   get leaderBallot(): Ballot {

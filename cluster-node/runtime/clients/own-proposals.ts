@@ -1,3 +1,4 @@
+import type { Slot } from '../../contract/ballot.ts';
 import { hasServed } from '../../contract/generation.ts';
 import type { NodeConfig } from '../../contract/node-config.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
@@ -8,7 +9,12 @@ import type { CoreStatus } from '../../paxos/interface.ts';
  */
 export function mayProposeOwn(
   { role, decidedUpTo }: Pick<CoreStatus, 'role' | 'decidedUpTo'>,
-  { generation, seed }: Pick<NodeConfig, 'generation' | 'seed'>,
+  config: Pick<NodeConfig, 'generation' | 'seed'>,
 ): boolean {
-  return role === 'leader' && (generation === undefined || hasServed(decidedUpTo, seed));
+  return role === 'leader' && isOnlyGeneration(decidedUpTo, config);
+}
+
+/** Until then, an earlier generation may still serve, and renew its leases. */
+export function isOnlyGeneration(upTo: Slot, { generation, seed }: Pick<NodeConfig, 'generation' | 'seed'>): boolean {
+  return generation === undefined || hasServed(upTo, seed);
 }

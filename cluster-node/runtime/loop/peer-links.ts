@@ -100,6 +100,9 @@ export class PeerLinks {
         if (!membership.slots.includes(from)) return;
         if (call === null) void parts.revocations.hear(frame);
         else if ('alerts' in call) parts.onGossip(from, call.alerts);
+        else if ('leaseAges' in call)
+          // A node with another log means other renewals by the same slots.
+          parts.onMemberCall(from, { leaseAges: call.leaseAges.filter(([slot]) => check.logs.agreesAt(from, slot)) });
         else parts.onMemberCall(from, call);
       },
       onSnapshotConnection: (from, socket) =>

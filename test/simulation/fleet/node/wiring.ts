@@ -192,6 +192,7 @@ export class Wiring {
       onMessage: (from, message) => this.#submit({ kind: 'message', from, message }),
       onCall: (from, call) => {
         if ('maintenance' in call) this.turns.hear(from, call.maintenance);
+        else if ('leaseAges' in call) this.port.leases.clock.hear(call.leaseAges);
         else if (!('id' in call || 'log' in call)) this.placement.onCall(from, call);
       },
     });
