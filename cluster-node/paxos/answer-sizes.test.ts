@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { firstConfiguration } from '../contract/configuration.ts';
 import { exampleMember } from '../simulator/example-member.ts';
 import { AnswerSizes } from './answer-sizes.ts';
+import { Delays } from './delays.ts';
 import { Membership } from './membership.ts';
 import { type Peer, Peers } from './peers.ts';
 import { PAXOS_RULES } from './rules.ts';
@@ -11,7 +12,7 @@ const HEARTBEAT_MS = 50;
 /** The size in KiB of the sixth answer to a member with these heartbeat round trips, if each answer takes `tookMs`. */
 function sizeAfter(roundTripsMs: readonly number[], tookMs: number): number {
   const membership = new Membership(1, firstConfiguration([1, 2].map(exampleMember)), PAXOS_RULES);
-  const peers = new Peers({ membership, rules: PAXOS_RULES, timeoutMs: 300 });
+  const peers = new Peers({ membership, rules: PAXOS_RULES, heartbeatMs: 50, delays: new Delays(300) });
   for (const [round, roundTripMs] of roundTripsMs.entries()) {
     const sequence = peers.nextRound(round * HEARTBEAT_MS);
     const reply = {

@@ -73,11 +73,6 @@ export class Candidacy {
     this.#ownRecord = parts.out.lastRecord;
   }
 
-  /** Whether this node's promise to itself is synced. */
-  get isOnDisk(): boolean {
-    return this.#parts.out.durableUpTo >= this.#ownRecord;
-  }
-
   /** How long multi-page reports have been arriving; 0 if there was none. */
   get pagingMs(): number {
     return Math.max(0, this.#pagedAtMs - this.#beganAtMs);
@@ -245,7 +240,7 @@ export class Candidacy {
   }
 
   #hasReported(member: MemberSlot): boolean {
-    if (member === this.#parts.membership.self) return this.isOnDisk;
+    if (member === this.#parts.membership.self) return this.#parts.out.durableUpTo >= this.#ownRecord;
     return this.#reports.get(member)?.isComplete === true;
   }
 

@@ -12,6 +12,7 @@ import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
 import type { Configuration } from '../contract/configuration.ts';
 import type { Accept, Entry, Heartbeat, HeartbeatReply, PeerMessage, RequestId } from '../contract/peer.ts';
 import { Acceptor } from './acceptor.ts';
+import { Delays } from './delays.ts';
 import { Election } from './election.ts';
 import { HealthComparison } from './health-comparison.ts';
 import {
@@ -29,6 +30,7 @@ import { Membership } from './membership.ts';
 import { Outbox } from './outbox.ts';
 import { type Peer, Peers } from './peers.ts';
 import { Proposer } from './proposer.ts';
+import { Pulse } from './pulse.ts';
 import { ClientReads, ReadConfirmation } from './reads.ts';
 import { ReplicaLog } from './replica-log.ts';
 import { ClientRequests } from './requests.ts';
@@ -52,8 +54,7 @@ export class PaxosCore {
   readonly #confirmation: ReadConfirmation;
   readonly #proposer: Proposer;
   readonly #lag: Lag;
-  #roundAtMs = Number.NEGATIVE_INFINITY;
-  #tickedAtMs = Number.POSITIVE_INFINITY;
+  readonly #pulse: Pulse;
   /**
    * `recovered` is null for a node that has never run. `rules` are for the simulator's negative controls; leave them out.
    * Throws RangeError when the configuration's quorums need not intersect.
@@ -61,7 +62,7 @@ export class PaxosCore {
   constructor(options: CoreOptions, recovered: RecoveredState | null, rules: PaxosRules = PAXOS_RULES) {
     const out = new Outbox(rules);
     this.#out = out;
-    const { self, maxBatchBytes, maxUndecidedSlots } = options;
+    const { self, heartbeatMs, maxBatchBytes, maxUndecidedSlots } = options;
     const maxUndecidedBytes = options.maxUndecidedBytes ?? DEFAULT_UNDECIDED_BYTES;
     const promised = recovered?.promised ?? 0;
     this.#options = options;
@@ -69,14 +70,15 @@ export class PaxosCore {
     this.#membership = membership;
     const log = new ReplicaLog(recovered, options.memorySlots);
     this.#log = log;
-    const peers = new Peers({ membership, rules, timeoutMs: options.electionTimeoutMs });
+    const delays = new Delays(options.electionTimeoutMs);
+    this.#pulse = new Pulse(heartbeatMs, delays);
+    const peers = new Peers({ membership, rules, delays, heartbeatMs });
     this.#peers = peers;
-    const { heartbeatMs } = options;
     const bounds = { maxBatchBytes, maxUndecidedSlots, maxUndecidedBytes, heartbeatMs };
     this.#acceptor = new Acceptor({ out, log, rules, membership, peers, ...bounds }, promised);
     this.#health = new HealthComparison({ out, peers, membership, options });
     const jitter = new Jitter(options.seed ^ Math.imul(self, 0x9e3779b1));
-    this.#election = new Election({ out, peers, options, jitter }, promised);
+    this.#election = new Election({ out, peers, options, jitter, delays }, promised);
     this.#learner = new Learner({
       out,
       log,
@@ -88,14 +90,8 @@ export class PaxosCore {
       retryMs: CATCH_UP_RETRY_HEARTBEATS * options.heartbeatMs,
       onDecided: (entry) => this.#onDecided(entry),
     });
-    this.#lag = new Lag({
-      out,
-      log,
-      peers,
-      membership,
-      election: this.#election,
-      obstacle: () => this.#learner.obstacle,
-    });
+    const obstacle = () => this.#learner.obstacle;
+    this.#lag = new Lag({ out, log, peers, membership, election: this.#election, obstacle });
     const next = (turn: number) => this.#election.route(this.#acceptor.promised, turn);
     const propose = (...what: Parameters<Proposer['propose']>) => this.#proposer.propose(...what);
     this.#requests = new ClientRequests({ out, options, route: { propose, next } });
@@ -133,6 +129,7 @@ export class PaxosCore {
     this.#out.begin(nowMs);
     this.#out.isGathering = isGathering;
     const recordBefore = this.#out.lastRecord;
+    this.#excuse(this.#pulse.takeStallMs(this.#out.nowMs));
     this.#take(input);
     this.#settle();
     if (this.#out.lastRecord > recordBefore) this.#learner.record();
@@ -143,6 +140,16 @@ export class PaxosCore {
   get leaderBallot(): Ballot {
     const { promised } = this.#acceptor;
     return this.#election.isContent(promised) ? this.#election.leaderBallot : 0;
+  }
+
+  /** No tick is needed before this time. Any input may change it. */
+  get restsUntilMs(): number {
+    if (!this.#proposer.isAtRest) return Number.NEGATIVE_INFINITY;
+    return Math.min(this.#pulse.roundDueAtMs, this.#election.contentUntilMs(this.#acceptor.promised));
+  }
+
+  get extraPatienceMs(): number {
+    return this.#election.extraPatienceMs;
   }
 
   /** What the acceptor holds above a slot that is applied; null while the disk has lost some of that. */
@@ -259,14 +266,9 @@ export class PaxosCore {
   }
 
   #onTick(): void {
-    const { heartbeatMs } = this.#options;
-    const { nowMs } = this.#out;
-    const lateMs = nowMs - this.#tickedAtMs - heartbeatMs;
-    this.#tickedAtMs = nowMs;
-    if (lateMs > 0) this.#excuse(lateMs);
+    const isRound = this.#pulse.onTick(this.#out.nowMs);
     this.#proposer.onTick();
-    if (nowMs - this.#roundAtMs < heartbeatMs) return;
-    this.#roundAtMs = nowMs;
+    if (!isRound) return;
     this.#sendHeartbeats();
     this.#proposer.onRound();
     this.#learner.onRound();
@@ -278,6 +280,7 @@ export class PaxosCore {
 
   /** This node itself was stalled, so the peers' silence during that time says nothing about them. */
   #excuse(lateMs: number): void {
+    if (lateMs === 0) return;
     this.#election.excuse(lateMs);
     this.#peers.excuse(lateMs, this.#out.nowMs);
     this.#proposer.excuse(lateMs);

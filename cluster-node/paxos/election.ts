@@ -7,14 +7,19 @@
  * scenario): any working leader shares a quorum member with this node, and that member says so. Waiting is jittered,
  * and longer after each failure, so that two proposers cannot duel forever.
  */
-import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
+import { type Ballot, ballotMemberSlot, type MemberSlot, type Slot } from '../contract/ballot.ts';
 import type { Prepare } from '../contract/peer.ts';
+import type { Delays } from './delays.ts';
 import type { CoreOptions } from './interface.ts';
 import type { Jitter } from './jitter.ts';
 import type { Outbox } from './outbox.ts';
 import type { Peer, Peers } from './peers.ts';
 
 const MAX_BACK_OFF_DOUBLINGS = 4;
+/** The most that slow disks add to a campaign's time, in election timeouts. */
+const MAX_SLOW_TIMEOUTS = 15;
+/** The candidate syncs its promise, then the voters do, and each may have to wait for an earlier sync. */
+const SYNCS_PER_CAMPAIGN = 4;
 /** The longest extra wait, in election timeouts, for a candidate that is reading this node's long report. */
 const MAX_REPORTING_TIMEOUTS = 1.5;
 /** A node that knows it lacks decided slots waits this much longer, so that a more up-to-date one goes first. */
@@ -29,6 +34,7 @@ interface Parts {
   readonly peers: Peers;
   readonly options: CoreOptions;
   readonly jitter: Jitter;
+  readonly delays: Delays;
 }
 
 export class Election {
@@ -42,9 +48,9 @@ export class Election {
   #contactAtMs = 0;
   #dueAtMs: number | null = null;
   #failures = 0;
-  /** Campaigns since the last leader that ran out of time, and how many of them proved to be merely slow. */
-  #timedOut: Ballot[] = [];
-  #slowCampaigns = 0;
+  /** What a campaign has to allow for disks: the most since the last leader. */
+  #slowMs = 0;
+  #highestSeenAtMs = 0;
   /** The first prepare of the latest campaign that this node has heard. */
   #firstPrepare: { readonly ballot: Ballot; readonly fromSlot: Slot; readonly atMs: number } | null = null;
   #parts: Parts;
@@ -55,25 +61,27 @@ export class Election {
   }
 
   sawBallot(ballot: Ballot): void {
-    if (ballot > this.highestSeen) this.highestSeen = ballot;
+    if (ballot <= this.highestSeen) return;
+    this.highestSeen = ballot;
+    this.#highestSeenAtMs = this.#parts.out.nowMs;
   }
 
   /** Records contact with the leader of `ballot` (possibly this node). Returns whether the leader or ballot changed. */
   follow(leader: MemberSlot, ballot: Ballot): boolean {
     this.#contactAtMs = this.#parts.out.nowMs;
     this.#dueAtMs = null;
+    this.#slowMs = 0;
     if (leader === this.leader && ballot === this.leaderBallot) return false;
-    this.#timedOut = [];
-    this.#slowCampaigns = 0;
     this.leader = leader;
     this.leaderBallot = ballot;
     this.#parts.out.event({ kind: 'leaderChanged', leader, ballot });
     return true;
   }
 
-  /** Discounts `ms` of the leader's silence. */
+  /** Discounts `ms` of the silence of leader and rivals. */
   excuse(ms: number): void {
     this.#contactAtMs = Math.min(this.#parts.out.nowMs, this.#contactAtMs + ms);
+    if (this.#dueAtMs !== null) this.#dueAtMs += ms;
   }
 
   /** Forgets the believed leader. Returns whether there was one. */
@@ -86,9 +94,14 @@ export class Election {
 
   /** Whether the believed leader was heard lately and this acceptor is not bound to a higher ballot. */
   isContent(promised: Ballot): boolean {
-    const { out, options } = this.#parts;
-    if (this.leader === 0 || this.leaderBallot < promised) return false;
-    return this.leader === options.self || out.nowMs - this.#contactAtMs < options.electionTimeoutMs;
+    return this.#parts.out.nowMs < this.contentUntilMs(promised);
+  }
+
+  /** When this node stops being content unless it hears the leader again. */
+  contentUntilMs(promised: Ballot): number {
+    const { options, delays } = this.#parts;
+    if (this.leader === 0 || this.leaderBallot < promised) return Number.NEGATIVE_INFINITY;
+    return this.leader === options.self ? Number.POSITIVE_INFINITY : this.#contactAtMs + delays.timeoutMs;
   }
 
   /**
@@ -125,20 +138,27 @@ export class Election {
 
   /** How long a campaign may make no progress. If this did not grow, a needed disk that syncs more slowly would prevent any leader. */
   get campaignTimeoutMs(): number {
-    const { out, options, peers } = this.#parts;
-    const doublings = peers.isQuorumConnected(out.nowMs) ? Math.min(this.#slowCampaigns, MAX_BACK_OFF_DOUBLINGS) : 0;
-    return options.electionTimeoutMs * 2 ** doublings;
+    const { out, peers, delays } = this.#parts;
+    return delays.timeoutMs + (peers.isQuorumConnected(out.nowMs) ? this.#slowMs : 0);
   }
 
-  timedOut(ballot: Ballot): void {
-    this.#timedOut = [...this.#timedOut.slice(-(2 ** MAX_BACK_OFF_DOUBLINGS)), ballot];
+  /** How much longer than configured this node may wait now, because of delays and slow disks. */
+  get extraPatienceMs(): number {
+    return this.#parts.delays.timeoutMs - this.#parts.options.electionTimeoutMs + this.#slowMs;
   }
 
-  /** A promise for this ballot, a peer's or this node's own, took longer than its campaign lasted. */
-  wasSlow(ballot: Ballot): void {
-    if (!this.#timedOut.includes(ballot)) return;
-    this.#timedOut = this.#timedOut.filter((other) => other !== ballot);
-    this.#slowCampaigns += 1;
+  /** Call this on every tick without a leader. Heartbeats tell how slow disks are, also while a sync is under way. */
+  allowForDisks(quorumSyncMs: number): void {
+    const longestMs = MAX_SLOW_TIMEOUTS * this.#parts.options.electionTimeoutMs;
+    this.#slowMs = Math.min(longestMs, Math.max(this.#slowMs, SYNCS_PER_CAMPAIGN * quorumSyncMs));
+  }
+
+  /** A rival needs as long as this node does. One whose disk is stuck is not waited for. */
+  #isRivalsTurn(): boolean {
+    const { out, peers } = this.#parts;
+    const rival = peers.get(ballotMemberSlot(this.highestSeen));
+    if (rival === undefined || rival.health.isDiskFull || rival.health.syncMs > this.#slowMs) return false;
+    return out.nowMs - this.#highestSeenAtMs < this.#slowMs && peers.isConnected(rival, out.nowMs);
   }
 
   succeeded(): void {
@@ -150,9 +170,9 @@ export class Election {
    * reconnected and been heard by then, so a false alarm changes nothing.
    */
   onLinkDown(peer: Peer): void {
-    const { out, options, jitter } = this.#parts;
+    const { out, options, jitter, delays } = this.#parts;
     const patienceMs = options.heartbeatMs * (1 + jitter.draw());
-    const heardAtMs = out.nowMs - options.electionTimeoutMs + patienceMs;
+    const heardAtMs = out.nowMs - delays.timeoutMs + patienceMs;
     if (peer.heartbeatAtMs !== null) peer.heartbeatAtMs = Math.min(peer.heartbeatAtMs, heardAtMs);
     if (peer.member === this.leader) this.#contactAtMs = Math.min(this.#contactAtMs, heardAtMs);
   }
@@ -165,7 +185,8 @@ export class Election {
       this.#dueAtMs = out.nowMs + penalty * options.heartbeatMs + this.#delayMs();
     }
     if (out.nowMs < this.#dueAtMs) return false;
-    if (peers.isQuorumConnected(out.nowMs) && peers.contentPeer(out.nowMs) === undefined) return true;
+    const isNeeded = peers.isQuorumConnected(out.nowMs) && peers.contentPeer(out.nowMs) === undefined;
+    if (isNeeded && !this.#isRivalsTurn()) return true;
     // Not allowed yet. Draw a new delay, or all nodes that wait for the same condition would start at the same moment.
     this.#dueAtMs = out.nowMs + options.heartbeatMs * jitter.draw();
     return false;
@@ -191,8 +212,8 @@ export class Election {
   }
 
   #yield(extraMs: number): void {
-    const { out, options, jitter } = this.#parts;
-    this.#dueAtMs = out.nowMs + options.electionTimeoutMs * (1 + jitter.draw()) + extraMs;
+    const { out, options, jitter, delays } = this.#parts;
+    this.#dueAtMs = out.nowMs + delays.timeoutMs + options.electionTimeoutMs * jitter.draw() + extraMs;
   }
 
   #delayMs(): number {

@@ -53,6 +53,18 @@ export class HealthComparison {
     return this.own.isDiskFull || this.#better() !== null;
   }
 
+  /** How long a sync takes on the slowest disk that an election needs; 0 without a quorum. */
+  quorumSyncMs(): number {
+    const { out, peers, membership } = this.#parts;
+    const syncMsOf = (member: MemberSlot) => {
+      const { syncMs, isDiskFull } = peers.get(member)?.health ?? this.own;
+      return peers.isPresent(member, out.nowMs) && !isDiskFull ? syncMs : Number.POSITIVE_INFINITY;
+    };
+    const times = membership.quorums.members.map(syncMsOf).filter(Number.isFinite);
+    times.sort((left, right) => left - right);
+    return times.find((ms) => membership.quorums.phase1((member) => syncMsOf(member) <= ms)) ?? 0;
+  }
+
   /** Call this once in each heartbeat interval while this node leads. Returns the voter to hand over to now; null: keep leading. */
   onLeaderRound(): HandOver | null {
     const { out, options } = this.#parts;

@@ -17,7 +17,7 @@ export interface CoreOptions {
   /** In force at the first slot that is not decided here. `self` may be a learner in it, or (once removed) not in it at all. */
   readonly configuration: Configuration;
   readonly heartbeatMs: number;
-  /** A node stops being content with its believed leader after this long without hearing from it. */
+  /** A node stops being content with its believed leader after this long without hearing from it; see `delays.ts`. */
   readonly electionTimeoutMs: number;
   /** Used for timer jitter only; injected so that the same seed gives the same trace. */
   readonly seed: number;
@@ -61,7 +61,7 @@ export type DurableRecord =
   | { readonly kind: 'decided'; readonly upTo: Slot };
 
 export type Input =
-  /** Drives every timer; at least five times a heartbeat interval. */
+  /** Drives every timer; five times a heartbeat interval, but not needed before `PaxosCore.restsUntilMs`. */
   | { readonly kind: 'tick' }
   | { readonly kind: 'message'; readonly from: MemberSlot; readonly message: PeerMessage }
   /** Every record with sequence ≤ `upTo` is on disk. */

@@ -188,6 +188,10 @@ export class Leadership {
     for (const [member, { awaitsUpTo }] of this.#followers) if (awaitsUpTo > before) this.sendNotice(member);
   }
 
+  get isAtRest(): boolean {
+    return !this.#owesNotice && this.undecidedSlots === 0;
+  }
+
   onTick(): void {
     if (this.#owesNotice) this.sendNotice();
   }

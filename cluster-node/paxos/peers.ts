@@ -8,6 +8,7 @@
  */
 import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
 import type { Heartbeat, HeartbeatReply, NodeHealth } from '../contract/peer.ts';
+import type { Delays } from './delays.ts';
 import type { Membership } from './membership.ts';
 import type { PaxosRules } from './rules.ts';
 
@@ -19,6 +20,9 @@ export interface Peer {
   heardAtMs: number | null;
   heartbeatAtMs: number | null;
   repliedAtMs: number | null;
+  /** The sequence of its next heartbeat, and when that should be here. */
+  nextSequence: number;
+  nextDueAtMs: number;
   roundTripMs: number | null;
   /** The shortest recent round trip: the link's own latency, without the time spent in queues. */
   latencyMs: number;
@@ -43,8 +47,9 @@ const MAX_STRANGERS = 16;
 interface Parts {
   readonly membership: Membership;
   readonly rules: PaxosRules;
-  /** A member not heard from for this long is not connected. */
-  readonly timeoutMs: number;
+  /** A member not heard from for their timeout is not connected. */
+  readonly delays: Delays;
+  readonly heartbeatMs: number;
 }
 
 export class Peers {
@@ -113,6 +118,12 @@ export class Peers {
   }
 
   onHeartbeat(peer: Peer, message: Heartbeat, nowMs: number): void {
+    const { delays, heartbeatMs, membership } = this.#parts;
+    // After a gap in the sequence the peer was cut off or has restarted, which is no delay.
+    if (message.sequence === peer.nextSequence && membership.isVoter(peer.member))
+      delays.note(nowMs - peer.nextDueAtMs, nowMs);
+    peer.nextSequence = message.sequence + 1;
+    peer.nextDueAtMs = nowMs + heartbeatMs;
     peer.heartbeatAtMs = nowMs;
     peer.believedLeader = message.believedLeader;
     peer.leaderBallot = message.leaderBallot;
@@ -148,7 +159,7 @@ export class Peers {
   }
 
   isHeard(peer: Peer, nowMs: number): boolean {
-    return peer.heartbeatAtMs !== null && nowMs - peer.heartbeatAtMs < this.#parts.timeoutMs;
+    return peer.heartbeatAtMs !== null && nowMs - peer.heartbeatAtMs < this.#parts.delays.timeoutMs;
   }
 
   isConnected(peer: Peer, nowMs: number): boolean {
@@ -206,7 +217,7 @@ export class Peers {
   }
 
   #isAnswering(peer: Peer, nowMs: number): boolean {
-    return peer.repliedAtMs !== null && nowMs - peer.repliedAtMs < this.#parts.timeoutMs;
+    return peer.repliedAtMs !== null && nowMs - peer.repliedAtMs < this.#parts.delays.timeoutMs;
   }
 
   #forgetOldStrangers(): void {
@@ -222,6 +233,8 @@ function unheard(member: MemberSlot): Peer {
     heardAtMs: null,
     heartbeatAtMs: null,
     repliedAtMs: null,
+    nextSequence: 0,
+    nextDueAtMs: 0,
     roundTripMs: null,
     latencyMs: 0,
     repliedSequence: 0,

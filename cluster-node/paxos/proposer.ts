@@ -62,15 +62,17 @@ export class Proposer {
     return this.#transfer?.target ?? 0;
   }
 
+  /** Nothing here needs a tick before the next round. */
+  get isAtRest(): boolean {
+    return this.#candidacy === null && this.#transfer === null && (this.leadership?.isAtRest ?? true);
+  }
+
   onTick(): void {
-    const { out, peers, election } = this.#parts;
+    const { out, peers, election, health } = this.#parts;
     if (this.leadership !== null && !peers.canDecide(out.nowMs)) this.#stepDown('noQuorum');
     this.leadership?.onTick();
-    if (this.#candidacy?.isStuck(election.campaignTimeoutMs)) {
-      election.timedOut(this.#candidacy.ballot);
-      if (!this.#candidacy.isOnDisk) election.wasSlow(this.#candidacy.ballot);
-      this.#giveUp();
-    }
+    if (election.leader === 0) election.allowForDisks(health.quorumSyncMs());
+    if (this.#candidacy?.isStuck(election.campaignTimeoutMs)) this.#giveUp();
     if (this.leadership === null && this.#candidacy === null) this.#considerCampaign();
   }
 
@@ -118,7 +120,7 @@ export class Proposer {
   }
 
   onPromise(from: MemberSlot, message: PromiseMessage): void {
-    if (message.ballot !== this.#candidacy?.ballot) return this.#parts.election.wasSlow(message.ballot);
+    if (message.ballot !== this.#candidacy?.ballot) return;
     this.#candidacy.onPromise(from, message);
     this.#parts.learner.learn(
       from,

@@ -27,6 +27,7 @@ const HELLO_TIMEOUT_MS = 4000;
 const NEWCOMERS_AT_MOST = 64;
 /** A peer pings twice a second; without that its connection is dead, whatever the kernel says. */
 const SILENCE_MS = 3000;
+const LAST_CHANCE_MS = 500;
 const MAX_UNREAD_BYTES = 64 * 1024;
 /** Pings also come with messages, thousands in a second. */
 const PONG_AGAIN_MS = 200;
@@ -107,7 +108,7 @@ export class InboundServer {
     const splitter = new FrameSplitter();
     let member: MemberSlot = 0;
     this.#sockets.add(socket);
-    socket.setTimeout(SILENCE_MS, () => socket.destroy());
+    socket.setTimeout(SILENCE_MS).on('timeout', () => endIfSilent(socket));
     socket.on('error', () => undefined);
     socket.on('close', () => {
       this.#sockets.delete(socket);
@@ -196,6 +197,12 @@ export class InboundServer {
       throw new Refusal(`an unexpected ${frame.kind}`);
     else this.#options.onMessage(member, frame, bytes);
   }
+}
+
+/** If this process stood still, the peer's bytes wait unread. If the peer did too, it needs a moment to send some. */
+function endIfSilent(socket: Socket): void {
+  const { bytesRead } = socket;
+  setTimeout(() => socket.bytesRead === bytesRead && socket.destroy(), LAST_CHANCE_MS).unref();
 }
 
 class Refusal extends Error {

@@ -133,7 +133,8 @@ export class OutboundLink {
     });
     this.#socket = socket;
     let reason = 'the connection was closed';
-    let heardAtMs = performance.now();
+    // Counted in turns of the timer, so that a stall of this process is not the peer's silence.
+    let silentMs = 0;
     let unresolved: SystemError | null = isIP(address) === 0 ? { code: LOOKUP_TIMEOUT, address } : null;
     socket.once('lookup', (error) => {
       const failure = systemErrorOf(error);
@@ -145,13 +146,14 @@ export class OutboundLink {
       socket.destroy(new Error('no answer'));
     }, CONNECT_TIMEOUT_MS);
     const pings = setInterval(() => {
-      if (performance.now() - heardAtMs > SILENCE_MS) socket.destroy(new Error(`silent for ${SILENCE_MS} ms`));
+      silentMs += PING_MS;
+      if (silentMs > SILENCE_MS) socket.destroy(new Error(`silent for ${SILENCE_MS} ms`));
       else if (this.#isUp && !socket.writableNeedDrain)
         socket.write(encodeFrame({ kind: 'ping', syncedUpTo: this.#options.length.now }));
     }, PING_MS);
     const splitter = new FrameSplitter();
     const onStep = () => {
-      heardAtMs = performance.now();
+      silentMs = 0;
       guard.refresh();
     };
     socket.on('connect', onStep);
@@ -161,11 +163,11 @@ export class OutboundLink {
     });
     socket.on('drain', () => {
       // A slow path that still accepts bytes is not dead, even if its pongs are late.
-      heardAtMs = performance.now();
+      silentMs = 0;
       this.flush();
     });
     socket.on('data', (chunk: Buffer) => {
-      heardAtMs = performance.now();
+      silentMs = 0;
       try {
         for (const body of splitter.push(chunk)) {
           const refusal = this.#onFrame(decodeFrame(body), socket);

@@ -60,6 +60,10 @@ export abstract class SimulatedRuntime {
     return this.#core?.leaderBallot ?? 0;
   }
 
+  get extraPatienceMs(): number {
+    return this.#core?.extraPatienceMs ?? 0;
+  }
+
   status(): CoreStatus | null {
     return this.#core?.status(this.localMs) ?? null;
   }
@@ -133,7 +137,7 @@ export abstract class SimulatedRuntime {
   }
 
   protected tick(): void {
-    this.give({ kind: 'tick' });
+    if (this.localMs + TICK_MS / 2 >= (this.#core?.restsUntilMs ?? 0)) this.give({ kind: 'tick' });
     if (this.ticks++ % TICKS_PER_HEALTH === 0) this.reportHealth();
   }
 

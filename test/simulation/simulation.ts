@@ -14,7 +14,7 @@ import { CORRECT, type Control } from './controls.ts';
 import { drawSchedule, type FaultEvent } from './fault-schedule.ts';
 import { Faults } from './faults.ts';
 import { kindOfChange } from './membership-changes.ts';
-import { ELECTION_TIMEOUT_MS, SeededNode } from './node.ts';
+import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS, SeededNode } from './node.ts';
 import { sizesMs } from './pace.ts';
 import { drawMix, type Mix } from './swarm.ts';
 import { SeededWorld } from './world.ts';
@@ -68,6 +68,8 @@ class Simulation {
   readonly #world: SeededWorld;
   readonly #chance: Random;
   readonly #nodes: Map<MemberSlot, SeededNode>;
+  /** The most that a node has added to its timeouts since the faults ended, because of the delays before. */
+  #extraPatienceMs = 0;
 
   constructor(seed: number, { control = CORRECT, only = null, listener = null, hasHints = true }: SimulationOptions) {
     this.#seed = seed;
@@ -166,8 +168,8 @@ class Simulation {
       core.every((node) => node.clients.waitingCount === 0 || !this.#isMember(node)),
     );
     const isGivenBack = aware.some((node) => node.clients.refusedInCalm > 0 && this.#isMember(node));
-    // When size takes time, an election may be slow too, and requests do not wait for ever.
-    if (isGivenBack && this.#mix.pace !== null) this.#expectLeader(aware, boundMs);
+    // After delays, or when size takes time, an election may be slow too, and requests do not wait for ever.
+    if (isGivenBack && (this.#mix.pace !== null || this.#extraPatienceMs > 0)) this.#expectLeader(aware, boundMs);
     else if (isGivenBack) throw new Violation('liveness', 'a request was given back: no leader');
     this.#healAll();
     const levelMs = LEVEL_BOUND_MS + this.#sizesMs(nodes);
@@ -228,7 +230,11 @@ class Simulation {
   }
 
   #expectWithin(boundMs: number, what: string, isDone: () => boolean): void {
-    if (this.#world.runUntil(this.#world.nowMs + boundMs, isDone)) return;
+    const world = this.#world;
+    for (const beganMs = world.nowMs; world.nowMs < beganMs + boundMs + 2 * this.#extraPatienceMs; ) {
+      for (const node of this.#nodes.values()) this.#extraPatienceMs = Math.max(this.#extraPatienceMs, node.extraPatienceMs);
+      if (world.runUntil(world.nowMs + HEARTBEAT_MS, isDone)) return;
+    }
     for (const node of this.#nodes.values()) this.#world.tell(() => describe(node));
     throw new Violation('liveness', `not within ${Math.round(boundMs)} ms of virtual time: ${what}`);
   }

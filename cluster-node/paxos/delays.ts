@@ -1,0 +1,45 @@
+/**
+ * The election timeout in force. It is the configured one on quiet hosts, and grows with the delays that this node has
+ * seen lately: its own stalls, and heartbeats that came late. A leader on starved hosts is then not replaced by another
+ * that would do no better. One delay may be an accident, so the second longest counts.
+ */
+
+const TIMEOUT_PER_DELAY = 4;
+/** About what etcd always waits. A longer delay is an outage, and says nothing about how the hosts usually run. */
+const LONGEST_MS = 1500;
+const REMEMBERED_MS = 30_000;
+/** Limits how many delays are remembered. */
+const APART_MS = 200;
+
+export class Delays {
+  timeoutMs: number;
+  readonly #configuredMs: number;
+  /** In the order in which they ended. */
+  #seen: { ms: number; readonly atMs: number }[] = [];
+
+  constructor(configuredMs: number) {
+    this.timeoutMs = this.#configuredMs = configuredMs;
+  }
+
+  /** Something has happened now, `ms` later than it should have. */
+  note(ms: number, nowMs: number): void {
+    if (ms * TIMEOUT_PER_DELAY <= this.#configuredMs || ms > LONGEST_MS) return;
+    const last = this.#seen.at(-1);
+    // One stall shows in the tick and in the heartbeats of every peer.
+    if (last !== undefined && nowMs - last.atMs < Math.max(ms, APART_MS)) last.ms = Math.max(last.ms, ms);
+    else this.#seen.push({ ms, atMs: nowMs });
+    this.#derive();
+  }
+
+  /** Once a heartbeat interval. */
+  onRound(nowMs: number): void {
+    if (nowMs - (this.#seen[0]?.atMs ?? nowMs) < REMEMBERED_MS) return;
+    this.#seen = this.#seen.filter(({ atMs }) => nowMs - atMs < REMEMBERED_MS);
+    this.#derive();
+  }
+
+  #derive(): void {
+    const [, secondMs = 0] = this.#seen.map(({ ms }) => ms).sort((left, right) => right - left);
+    this.timeoutMs = Math.max(this.#configuredMs, Math.min(LONGEST_MS, secondMs * TIMEOUT_PER_DELAY));
+  }
+}
