@@ -4,6 +4,7 @@ import { quorumSizesOf } from './contract/configuration.ts';
 import type { PaxosCore } from './paxos/core.ts';
 import type { PendingCalls } from './runtime/clients/pending.ts';
 import { CoreLoop, type CoreParts } from './runtime/loop/core-loop.ts';
+import type { Ticker } from './runtime/loop/ticker.ts';
 import { fetchState } from './runtime/state/fetch-state.ts';
 import type { ReplicaCheck } from './runtime/state/replica-check.ts';
 import { SnapshotOffers } from './runtime/state/snapshot-offers.ts';
@@ -14,6 +15,7 @@ const UNREADABLE = { ms: 10_000, overText: 'no further read of the log has faile
 
 export interface LoopParts extends NodeParts, Pick<CoreParts, 'peers'> {
   readonly boot: number;
+  readonly ticker: Ticker;
   readonly state: StateKeeper;
   readonly check: ReplicaCheck;
   readonly pending: PendingCalls;
@@ -63,6 +65,7 @@ export function createLoop(core: PaxosCore, parts: LoopParts): CoreLoop {
       onApplied(state.machine.appliedUpTo);
     },
     onTicked: parts.onTicked,
+    onDrained: () => parts.ticker.wakeBy(core.restsUntilMs),
   });
   return loop;
 }

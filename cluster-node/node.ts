@@ -32,6 +32,7 @@ import { NodeFaults } from './runtime/faults/node-faults.ts';
 import type { CoreLoop } from './runtime/loop/core-loop.ts';
 import { LogDisk } from './runtime/loop/log-disk.ts';
 import { PeerLinks } from './runtime/loop/peer-links.ts';
+import { Ticker } from './runtime/loop/ticker.ts';
 import { bestSuccessor, Handover } from './runtime/members/handover.ts';
 import { LeaderPlacement } from './runtime/members/leader-placement.ts';
 import { MemberChanges } from './runtime/members/member-changes.ts';
@@ -54,8 +55,6 @@ const HANDOVER_ON_STOP_MS = 1000;
 const CLIENT_GRACE_MS = 500;
 /** Time to tell clients that are still connected after the grace period that this node stops. */
 const LAST_WORD_MS = 100;
-/** The core needs at least five ticks in each heartbeat interval. */
-const TICKS_PER_HEARTBEAT = 5;
 /** Takes a few percent of the time, so removing compacted versions delays nothing noticeably. */
 const SWEPT_VERSIONS_PER_MS = 100;
 /** A service manager waits ten seconds for a node to stop. */
@@ -89,7 +88,7 @@ export class SynodNode {
   readonly #alerts: NodeAlerts;
   readonly #backups: ReturnType<typeof startBackups>;
   readonly #turns: ReturnType<typeof startTurns>;
-  #ticks: NodeJS.Timeout | null = null;
+  readonly #ticker: Ticker;
   #closeMetrics: (() => void) | null = null;
   #isStopping = false;
 
@@ -148,6 +147,7 @@ export class SynodNode {
       hasOlderMember: () => this.#links.hasOlderMember,
       onConfiguration: (configuration, fromSlot) => this.#links.onConfiguration(configuration, fromSlot),
     });
+    this.#ticker = new Ticker({ ...config, nowMs: () => performance.now(), onTick: this.#onTick.bind(this) });
     const core = createCore(loaded, recovered, this.#boot);
     this.#loop = createLoop(core, {
       ...parts,
@@ -156,6 +156,7 @@ export class SynodNode {
       check,
       pending,
       peers: this.#links.transport,
+      ticker: this.#ticker,
       onApplied: (slot) => this.#port.onApplied(slot),
       // If the file was cut short, ending would lose the only copy, which is in memory.
       onEntryDamaged: (damage) =>
@@ -168,7 +169,7 @@ export class SynodNode {
       acceptedAbove: (slot) => core.acceptedAbove(slot),
       onDurable: (upTo) => submit({ kind: 'durable', upTo }),
     });
-    this.#health = new HealthWatch(this.#tickMs, (health) => {
+    this.#health = new HealthWatch(this.#ticker.shortestMs, (health) => {
       this.#placement.health = health;
       submit({ kind: 'health', health });
     });
@@ -248,7 +249,7 @@ export class SynodNode {
       .catch((err: unknown) => logger.warn({ err }, 'the client API has no unix socket'));
     const metrics = metricsListenerOf(this.#parts.loaded.config, host);
     if (metrics !== null) this.#closeMetrics = await listenForMetrics(this.#port, metrics);
-    this.#ticks = setInterval(() => this.#onTick(), this.#tickMs);
+    this.#ticker.start();
     const { decidedUpTo } = recovered.core;
     logger.info({ ...storage.found, decidedUpTo }, 'read the log');
     eventLog.onDamages(storage.damages, recovered.core.faulty.length > 0);
@@ -290,7 +291,7 @@ export class SynodNode {
   async close(): Promise<void> {
     const { snapshots, storage, disks, largeWrites, logNotes, admin } = this.#parts;
     this.#isStopping = this.#port.isStopping = true;
-    if (this.#ticks) clearInterval(this.#ticks);
+    this.#ticker.stop();
     this.#closeMetrics?.();
     this.#alerts.close();
     this.#backups?.close();
@@ -306,15 +307,10 @@ export class SynodNode {
     await admin.close();
   }
 
-  get #tickMs(): number {
-    return Math.max(1, this.#parts.loaded.config.heartbeatMs / TICKS_PER_HEARTBEAT);
-  }
-
-  #onTick(): void {
-    const nowMs = performance.now();
+  #onTick(nowMs: number, plannedMs: number): boolean {
     const writingForMs = this.#parts.storage.writingForMs(nowMs);
-    this.#health.onTick(nowMs, Math.max(writingForMs, this.#files.heldForMs(nowMs)));
-    this.#parts.meters.onTick(nowMs, this.#tickMs, writingForMs);
+    this.#health.onTick(nowMs, Math.max(writingForMs, this.#files.heldForMs(nowMs)), plannedMs);
+    this.#parts.meters.onTick(nowMs, plannedMs, writingForMs);
     this.#sampler.onTick(nowMs);
     this.#loop.submit({ kind: 'tick' });
     this.#check.logs.tick(nowMs);
@@ -324,7 +320,7 @@ export class SynodNode {
     this.#links.tick(nowMs);
     this.#placement.tick(nowMs);
     this.#turns.tick(nowMs);
-    this.#state.machine.sweep(SWEPT_VERSIONS_PER_MS * this.#tickMs);
+    const isSweeping = this.#state.machine.sweep(SWEPT_VERSIONS_PER_MS * this.#ticker.shortestMs);
     this.#memory.look(this.#state.machine.held, nowMs);
     this.#parts.largeWrites.look(this.#state.machine);
     this.#files.tick(nowMs);
@@ -332,6 +328,7 @@ export class SynodNode {
     this.#parts.snapshots.retry(() => this.#stateNow(), nowMs);
     this.#parts.alarms.tick(nowMs);
     void this.#parts.host.tick();
+    return isSweeping || writingForMs > 0 || this.#port.leases.clock.isInPass;
   }
 
   #stateNow(): InstalledState {

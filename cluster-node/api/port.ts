@@ -87,7 +87,7 @@ export interface NodePort {
   /**
    * Replicates the operation and gives its result once it is applied on this node: exactly once, however often the
    * leader changes meanwhile. Rejects with NodeUnavailableError. This and the following calls may exceed their timeout
-   * by 100 ms or one tick of the node (a fifth of a heartbeat).
+   * by 100 ms or one tick of the node.
    */
   propose(operation: Operation, timeoutMs: number, by?: Requester): Promise<OperationResult>;
   /** Resolves when this node's machine has applied everything that was acknowledged anywhere before the call. */

@@ -68,15 +68,15 @@ export class Tally {
     return last !== null && nowMs - last.toMs < STANDSTILL_MS ? nowMs - last.fromMs : 0;
   }
 
-  onHeartbeat(from: MemberSlot, heartbeat: Pick<Heartbeat, 'sequence' | 'health'>): void {
+  onHeartbeat(from: MemberSlot, heartbeat: Pick<Heartbeat, 'sequence' | 'health'>, nowMs = this.#tickedAtMs): void {
     const peer = this.#peers.get(from);
-    if (peer === undefined || this.#tickedAtMs === null) return;
+    if (peer === undefined || nowMs === null) return;
     const { counts, last } = peer;
     counts.heartbeats += 1;
     // A peer that restarted counts from 1 again.
     if (last !== null) counts.lostHeartbeats += Math.max(0, heartbeat.sequence - last.sequence - 1);
-    counts.silentMs = Math.max(counts.silentMs, this.#tickedAtMs - peer.heardAtMs);
-    peer.heardAtMs = this.#tickedAtMs;
+    counts.silentMs = Math.max(counts.silentMs, nowMs - peer.heardAtMs);
+    peer.heardAtMs = nowMs;
     peer.last = heartbeat;
   }
 

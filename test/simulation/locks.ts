@@ -135,7 +135,8 @@ export class LockClient {
     const { world, member } = this.#parts;
     this.#toldAtMs = world.nowMs;
     const ages = world.control.toldAges(this.clock.ages());
-    for (const [to, peer] of world.receivers) if (to !== member && world.network.reaches(member, to)) peer.hearAges(ages);
+    for (const [to, peer] of world.receivers)
+      if (to !== member && world.network.reaches(member, to)) peer.hearAges(ages);
   }
 
   #endLeases(machine: RegisterMachine, { ballot, leads }: Leadership, nowMs: number): void {

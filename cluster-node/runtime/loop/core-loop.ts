@@ -60,6 +60,8 @@ export interface CoreParts {
   readonly onInstall: (slot: Slot) => void;
   /** The core has processed a tick and all inputs before it. */
   readonly onTicked: () => void;
+  /** The core has processed the inputs of this turn. */
+  readonly onDrained?: () => void;
 }
 
 /** Records that may be lost wait this long for one that must be written, because a batch of their own could delay an answer. */
@@ -142,6 +144,7 @@ export class CoreLoop {
     setImmediate(() => {
       this.#isDrainDue = false;
       this.#drain();
+      this.#parts.onDrained?.();
     });
   }
 

@@ -87,7 +87,7 @@ export class PeerLinks {
       flawOf: (hello, release) => checks.flawOf(hello, release) ?? this.#meet(hello.memberSlot, release),
       peers: membership.reachable(performance.now()),
       onMessage: (from, message) => {
-        if (message.kind === 'heartbeat') parts.meters.tally.onHeartbeat(from, message);
+        if (message.kind === 'heartbeat') parts.meters.tally.onHeartbeat(from, message, performance.now());
         if (check.logs.admits(from, message) && door.admits(from, message)) submit({ kind: 'message', from, message });
       },
       onDigest: (from, frame) => {

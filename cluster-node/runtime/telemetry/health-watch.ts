@@ -33,21 +33,22 @@ export class HealthWatch {
   #reported: NodeHealth | null = null;
   #reportedAtMs = 0;
 
-  /** `tickMs` is the interval at which `onTick` should be called. */
+  /** `tickMs` is the shortest interval between ticks. A longer one weighs as several. */
   constructor(tickMs: number, report: (health: NodeHealth) => void) {
     this.#tickMs = tickMs;
     this.#report = report;
   }
 
   /** `pendingMs` is how long the current write has taken so far, 0 when there is none. Without it a hanging disk would go unnoticed. */
-  onTick(nowMs: number, pendingMs: number): void {
+  onTick(nowMs: number, pendingMs: number, plannedMs = this.#tickMs): void {
+    const ticks = plannedMs / this.#tickMs;
     if (this.#lastTickMs !== null) {
-      const lateMs = Math.max(0, nowMs - this.#lastTickMs - this.#tickMs);
-      this.#loopLagMs += (lateMs - this.#loopLagMs) * LAG_WEIGHT;
+      const lateMs = Math.max(0, nowMs - this.#lastTickMs - plannedMs);
+      this.#loopLagMs = this.#loopLagMs * (1 - LAG_WEIGHT) ** ticks + lateMs * LAG_WEIGHT;
     }
     this.#lastTickMs = nowMs;
     if (pendingMs > this.#feltMs) this.#feltMs += (pendingMs - this.#feltMs) * SYNC_WEIGHT;
-    else if (pendingMs === 0) this.#feltMs -= this.#feltMs * REST_WEIGHT;
+    else if (pendingMs === 0) this.#feltMs *= (1 - REST_WEIGHT) ** ticks;
     if (nowMs - this.#reportedAtMs >= REPORT_MS || this.#hasChanged()) this.#tell(nowMs);
   }
 

@@ -1,0 +1,65 @@
+/** The node's one timer. It ticks five times a heartbeat while there is work, and otherwise only when the core is due. */
+
+const TICKS_PER_HEARTBEAT = 5;
+/** Deadlines, leases and samples need ticks too, however long the heartbeat is. */
+const LONGEST_REST_MS = 100;
+/** Lateness shows only at ticks. So after a late one this many come quickly, to measure how starved the node is. */
+const TICKS_AFTER_LATE = 10;
+
+export interface TickerParts {
+  readonly heartbeatMs: number;
+  /** Monotonic. */
+  readonly nowMs: () => number;
+  /** `plannedMs` is the intended time since the last tick. Returns whether work is left for the next one. */
+  readonly onTick: (nowMs: number, plannedMs: number) => boolean;
+}
+
+export class Ticker {
+  readonly shortestMs: number;
+  readonly #parts: TickerParts;
+  #timer: NodeJS.Timeout | undefined;
+  #isRunning = false;
+  #tickedAtMs = 0;
+  /** Infinity: no tick is planned. */
+  #plannedMs = Number.POSITIVE_INFINITY;
+  #quickTicks = 0;
+
+  constructor(parts: TickerParts) {
+    this.#parts = parts;
+    this.shortestMs = Math.max(1, parts.heartbeatMs / TICKS_PER_HEARTBEAT);
+  }
+
+  start(): void {
+    this.#isRunning = true;
+    this.#tickedAtMs = this.#parts.nowMs();
+    this.wakeBy(0);
+  }
+
+  stop(): void {
+    this.#isRunning = false;
+    clearTimeout(this.#timer);
+  }
+
+  /** Plans the next tick, or brings it forward. Call this whenever the core has taken inputs. */
+  wakeBy(atMs: number): void {
+    const restMs = this.#quickTicks > 0 ? 0 : Math.min(LONGEST_REST_MS, atMs - this.#tickedAtMs);
+    const wantedMs = Math.max(this.shortestMs, restMs);
+    if (wantedMs >= this.#plannedMs || !this.#isRunning) return;
+    const passedMs = this.#parts.nowMs() - this.#tickedAtMs;
+    if (passedMs + 1 >= this.#plannedMs) return;
+    // A tick that is brought forward is not late for the time that has passed already.
+    this.#plannedMs = Number.isFinite(this.#plannedMs) ? Math.max(wantedMs, passedMs) : wantedMs;
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(this.#tick, Math.max(1, Math.round(this.#plannedMs - passedMs)));
+  }
+
+  readonly #tick = (): void => {
+    const nowMs = this.#parts.nowMs();
+    const plannedMs = this.#plannedMs;
+    const isLate = nowMs - this.#tickedAtMs - plannedMs > this.shortestMs;
+    this.#tickedAtMs = nowMs;
+    this.#plannedMs = Number.POSITIVE_INFINITY;
+    const hasWork = this.#parts.onTick(nowMs, plannedMs);
+    this.#quickTicks = isLate ? TICKS_AFTER_LATE : Math.max(this.#quickTicks - 1, Number(hasWork));
+  };
+}
