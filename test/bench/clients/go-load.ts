@@ -19,9 +19,14 @@ const resultSchema = z
   .catchall(z.number());
 
 /** What a work may `ask` for. */
-const requests: Readonly<Record<string, (node: BenchNode, cluster: BenchCluster) => Promise<unknown>>> = {
+const requests: Readonly<Record<string, (node: BenchNode, cluster: BenchCluster, pid: number) => Promise<unknown>>> = {
   rest: (_, cluster) => atRest([cluster]),
   kill: (node) => node.kill(),
+  pause: async (_node, _cluster, pid) => process.kill(pid, 'SIGSTOP'),
+  resume: (_, cluster, pid) => {
+    process.kill(pid, 'SIGCONT');
+    return leaderOf(cluster, DEADLINE_MS);
+  },
   start: (node, cluster) => {
     node.start();
     return leaderOf(cluster, DEADLINE_MS);
@@ -75,7 +80,10 @@ async function measureOnce(cluster: BenchCluster, { work, count }: Load) {
       const [word = '', at] = text.split(' ');
       const request = requests[word];
       if (request === undefined) lines.push({ text, cpuMs: cpuMs() });
-      else await request(nodes[Number(at)] as BenchNode, cluster).then(() => child.stdin.write('done\n'));
+      else
+        await request(nodes[Number(at)] as BenchNode, cluster, pids[Number(at)] as number).then(() =>
+          child.stdin.write('done\n'),
+        );
     }
   } catch (error) {
     stop();

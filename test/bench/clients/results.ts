@@ -15,9 +15,16 @@ export interface Result extends Pick<ClientRow, 'name' | 'work' | 'unit' | 'want
 export function resultOf(row: Omit<ClientRow, 'measure' | 'clusters'>, samples: readonly Sample[]): Result {
   const { name, work, unit, wanted } = row;
   const figures = rowsOf(samples.map((sample) => ({ ...sample, scenario: name })));
-  const { values = {}, ratio = null } = figures.find(({ figure }) => figure === row.figure) ?? {};
+  const { values = {} } = figures.find(({ figure }) => figure === row.figure) ?? {};
   const [etcd = null, synod = null] = [values['etcd']?.median, values['synod']?.median];
-  return { name, work, unit, wanted, etcd, synod, ratio: ratio && unit !== 'a second' ? 1 / ratio : ratio, figures };
+  const ratio = unit === 'a second' ? ratioOf(synod, etcd) : ratioOf(etcd, synod);
+  return { name, work, unit, wanted, etcd, synod, ratio, figures };
+}
+
+/** Counts may be 0. */
+function ratioOf(above: number | null, below: number | null): number | null {
+  if (above === null || below === null) return null;
+  return above === below ? 1 : above / below;
 }
 
 /** In Markdown, as docs/reference/performance.md has it. */

@@ -44,6 +44,17 @@ function withBystander(row: ClientRow): ClientRow[] {
   return [own, { ...own, name: `beside-${row.name}`, work, wanted: 1, figure: SLOWEST_PUT }];
 }
 
+/** On clusters of their own, and in this order: the delays of one row would make the nodes patient in the next. */
+const electionRows = [
+  {
+    ...goRow({ name: 'idle', work: 'CPU time of an idle node', unit: 'ms a second', wanted: 1 }, () => 20),
+    figure: 'all nodes CPU µs/op',
+  },
+  goRow({ name: 'silence', work: 'write downtime after the leader falls silent', unit: 'ms', wanted: 2 }, () => 1),
+  goRow({ name: 'kill', work: 'write downtime after kill -9 of the leader', unit: 'ms', wanted: 5 }, () => 1),
+  goRow({ name: 'starved', work: 'changes of leader beside 30 busy processes', unit: 'a minute', wanted: 1 }, () => 60),
+].map((row) => ({ ...row, clusters: 'go-elections' }));
+
 export const clientRows: readonly ClientRow[] = [
   goRow({ name: 'single', work: 'small puts of a single caller', unit: 'a second', wanted: 1 }, () => 5000),
   goRow(
@@ -88,6 +99,7 @@ export const clientRows: readonly ClientRow[] = [
   ),
   goRow({ name: 'renew', work: 'single renewals of leases, 64 callers', unit: 'a second', wanted: 1 }, () => 15_000),
   goRow({ name: 'large', work: 'puts of 1 MB, 4 callers', unit: 'a second', wanted: 1 }, () => 40),
+  ...electionRows,
   ...withBystander(
     goRow(
       { name: 'resume', work: 'a watcher resumes 30,000 revisions of 10 kB', unit: 'ms', wanted: 1.2 },
