@@ -71,9 +71,9 @@ export class PaxosCore {
     const log = new ReplicaLog(recovered, options.memorySlots);
     this.#log = log;
     const delays = new Delays(options.electionTimeoutMs);
-    this.#pulse = new Pulse(heartbeatMs, delays);
     const peers = new Peers({ membership, rules, delays, heartbeatMs });
     this.#peers = peers;
+    this.#pulse = new Pulse({ options, delays, peers, log });
     const bounds = { maxBatchBytes, maxUndecidedSlots, maxUndecidedBytes, heartbeatMs };
     this.#acceptor = new Acceptor({ out, log, rules, membership, peers, ...bounds }, promised);
     this.#health = new HealthComparison({ out, peers, membership, options });
@@ -266,7 +266,7 @@ export class PaxosCore {
   }
 
   #onTick(): void {
-    const isRound = this.#pulse.onTick(this.#out.nowMs);
+    const isRound = this.#pulse.onTick(this.#out.nowMs, this.leaderBallot !== 0);
     this.#proposer.onTick();
     if (!isRound) return;
     this.#sendHeartbeats();

@@ -170,8 +170,8 @@ export class Election {
    * reconnected and been heard by then, so a false alarm changes nothing.
    */
   onLinkDown(peer: Peer): void {
-    const { out, options, jitter, delays } = this.#parts;
-    const patienceMs = options.heartbeatMs * (1 + jitter.draw());
+    const { out, options, jitter, delays, peers } = this.#parts;
+    const patienceMs = (this.leader === options.self ? peers.roundMs : options.heartbeatMs) * (1 + jitter.draw());
     const heardAtMs = out.nowMs - delays.timeoutMs + patienceMs;
     if (peer.heartbeatAtMs !== null) peer.heartbeatAtMs = Math.min(peer.heartbeatAtMs, heardAtMs);
     if (peer.member === this.leader) this.#contactAtMs = Math.min(this.#contactAtMs, heardAtMs);

@@ -57,6 +57,8 @@ export class Peers {
   all: readonly Peer[] = [];
   /** Counts this node's heartbeat rounds. */
   sequence = 0;
+  /** The time between rounds (`pulse.ts`). Members become idle together, so it is also expected of theirs. */
+  roundMs: number;
   #strangers: Peer[] = [];
   #byMember = new Map<MemberSlot, Peer>();
   #sentAtMs = new Float64Array(SENT_TIMES_KEPT);
@@ -64,6 +66,7 @@ export class Peers {
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    this.roundMs = parts.heartbeatMs;
     this.onConfiguration();
   }
 
@@ -118,12 +121,12 @@ export class Peers {
   }
 
   onHeartbeat(peer: Peer, message: Heartbeat, nowMs: number): void {
-    const { delays, heartbeatMs, membership } = this.#parts;
+    const { delays, membership } = this.#parts;
     // After a gap in the sequence the peer was cut off or has restarted, which is no delay.
     if (message.sequence === peer.nextSequence && membership.isVoter(peer.member))
       delays.note(nowMs - peer.nextDueAtMs, nowMs);
     peer.nextSequence = message.sequence + 1;
-    peer.nextDueAtMs = nowMs + heartbeatMs;
+    peer.nextDueAtMs = nowMs + this.roundMs;
     peer.heartbeatAtMs = nowMs;
     peer.believedLeader = message.believedLeader;
     peer.leaderBallot = message.leaderBallot;

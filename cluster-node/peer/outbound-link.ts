@@ -60,7 +60,7 @@ export class OutboundLink {
   /** The next attempt goes to the peer's previous address. */
   #isAtBefore = false;
   #isClosed = false;
-  #isFlushDue = false;
+  #dueFlush: NodeJS.Immediate | undefined;
   /** The peer answers pings sparingly, so it can be sent many. */
   #takesPings = false;
   #failures = 0;
@@ -92,15 +92,12 @@ export class OutboundLink {
   send(frame: Buffer, isEssential: boolean): void {
     if (!this.#isUp) return;
     this.#queue.push({ bytes: frame, isEssential });
-    if (this.#isFlushDue) return;
-    this.#isFlushDue = true;
-    process.nextTick(() => {
-      this.#isFlushDue = false;
-      this.flush();
-    });
+    this.#dueFlush ??= setImmediate(() => this.flush());
   }
 
   flush(): void {
+    clearImmediate(this.#dueFlush);
+    this.#dueFlush = undefined;
     const socket = this.#socket;
     if (!this.#isUp || socket === null) return;
     while (!this.#queue.isEmpty && !socket.writableNeedDrain) socket.write(this.#queue.take(WRITE_BYTES, this.#news()));

@@ -27,7 +27,7 @@ function clusterOf(seed: number, memberCount = 3) {
   };
   for (const node of nodes) node.start();
   pass(1000);
-  return { nodes, pass, ballot, leader, starve, failoverMs };
+  return { world, nodes, pass, ballot, leader, starve, failoverMs };
 }
 
 it.each(SEEDS)('keeps its leader when all nodes stand still together (seed %i)', (seed) => {
@@ -71,4 +71,31 @@ it.each(SEEDS)('elects one of two quick nodes that need the promise of a slow on
   dead?.crash();
   slow?.strain.delayDisk(1000, 100_000);
   expect(failoverMs('kill')).toBeLessThan(5000);
+});
+
+it('sends half as many heartbeats while nothing is written or lost', () => {
+  const { world, pass, leader } = clusterOf(1);
+  const messagesInASecond = (lostEvery = Number.POSITIVE_INFINITY) => {
+    let count = 0;
+    world.linkDelayMs = () => (++count % lostEvery === 0 ? null : 0);
+    pass(1000);
+    return count;
+  };
+  pass(4000);
+  expect(messagesInASecond()).toBe(120);
+  leader().call(1, true);
+  expect(messagesInASecond()).toBeGreaterThan(200);
+  pass(4000);
+  expect(messagesInASecond(10)).toBeGreaterThan(150);
+});
+
+it.each([
+  ['kill', 200],
+  ['silence', 600],
+] as const)('replaces the leader of an idle cluster after %s within %i ms', (how, limitMs) => {
+  for (const seed of SEEDS) {
+    const { pass, failoverMs } = clusterOf(seed);
+    pass(4000 + 30 * seed);
+    expect(failoverMs(how)).toBeLessThan(limitMs);
+  }
 });

@@ -4,7 +4,7 @@
  */
 import { createHash, createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import { createSecureContext } from 'node:tls';
 import type { LoadedCertificates } from '../../contract/sample.ts';
 import { isRevoked, NO_TRUST, type NodeTrust, nodeTrustSchema, type Revoked } from '../../contract/trust.ts';
@@ -13,6 +13,8 @@ import { certificatesIn, CurrentTls, type TlsTexts } from '../../net/current-tls
 const LOOK_EVERY_MS = 1000;
 /** The files are replaced one by one, so for a moment a key does not match its certificate. */
 const FAILED_LOOKS_TOLERATED = 2;
+/** File times are coarse, so a file this young may change again without showing it. */
+const YOUNG_MS = 3000;
 
 export interface PemFile {
   readonly path: string;
@@ -57,6 +59,8 @@ export class NodeCertificates {
   #texts: Found;
   #revoked: readonly Revoked[];
   #failedLooks = 0;
+  /** Of the files that were last found usable. */
+  #identity: string | null = null;
 
   /** Throws CertificateError. */
   constructor(files: Files) {
@@ -90,8 +94,11 @@ export class NodeCertificates {
     setTimeout(() => void this.look(listener).then(() => this.follow(listener)), LOOK_EVERY_MS).unref();
   }
 
-  /** Reads the files once, and uses them if they have changed. */
+  /** Reads and uses the files if they have changed. */
   async look({ onUsable, onUnusable }: CertificateListener): Promise<void> {
+    const identity = await identityOf(this.#files);
+    if (identity !== null && identity === this.#identity) return onUsable(false);
+    this.#identity = null;
     try {
       const found = new Map<string, string>();
       for (const file of filesOf(this.#files))
@@ -99,6 +106,7 @@ export class NodeCertificates {
       const isNew = [...found].some(([path, text]) => this.#texts.get(path) !== text);
       if (isNew) this.#use(found);
       this.#failedLooks = 0;
+      this.#identity = identity;
       onUsable(isNew);
     } catch (error) {
       // A lack of descriptors says nothing about the files.
@@ -132,6 +140,17 @@ export class NodeCertificates {
   #useForClients({ ca, cert, key, trust = NO_TRUST }: TlsTexts): void {
     this.client?.replace({ ca, cert, key, trust: { ...trust, revoked: [...this.#revoked] } });
   }
+}
+
+/** Changes with any of the files, and costs a quarter of reading them. null: only reading tells. */
+async function identityOf(files: Files): Promise<string | null> {
+  let identity = '';
+  for (const path of new Set(filesOf(files).map((file) => file.path))) {
+    const found = await stat(path).catch(() => null);
+    if (found !== null && Date.now() - found.ctimeMs < YOUNG_MS) return null;
+    identity += `${found?.ino}/${found?.ctimeMs}/${found?.size} `;
+  }
+  return identity;
 }
 
 function filesOf({ peer, client, trust }: Files): PemFile[] {

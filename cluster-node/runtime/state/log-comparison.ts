@@ -158,8 +158,8 @@ export class LogComparison {
   tick(nowMs: number): void {
     const { heartbeatMs, electionTimeoutMs, configuration } = this.#parts;
     if (nowMs < this.#dueAtMs) return;
-    // If this node itself stood still, the others were not silent.
-    const wasStalled = nowMs - this.#dueAtMs > heartbeatMs;
+    // If this node itself stood still, the others were not silent. An idle one ticks every second heartbeat.
+    const wasStalled = nowMs - this.#dueAtMs > 2 * heartbeatMs;
     this.#dueAtMs = nowMs + heartbeatMs;
     this.#nowMs = nowMs;
     for (const [member, peer] of this.#peers) {

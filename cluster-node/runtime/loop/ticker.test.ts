@@ -1,0 +1,44 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { Ticker } from './ticker.ts';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+/** Beside a core that rests until its next heartbeat. */
+function started(heartbeatMs: number) {
+  const node = { planned: [] as number[], hasWork: false, stalledMs: 0 };
+  const ticker: Ticker = new Ticker({
+    heartbeatMs,
+    nowMs: () => performance.now() + node.stalledMs,
+    onTick: (nowMs, plannedMs) => {
+      node.planned.push(plannedMs);
+      setImmediate(() => ticker.wakeBy(nowMs + heartbeatMs));
+      return node.hasWork;
+    },
+  });
+  const pass = (ms: number) => {
+    vi.advanceTimersByTime(ms);
+    return node.planned.splice(0);
+  };
+  ticker.start();
+  pass(heartbeatMs / 5 + 1);
+  return { node, ticker, pass };
+}
+
+test('an idle node ticks once a heartbeat, or more often if that is long', () => {
+  expect(started(50).pass(150)).toEqual([50, 50, 50]);
+  expect(started(1000).pass(400)).toEqual([200, 200]);
+});
+
+test('work for the core ends the rest at once, and that tick is not late', () => {
+  const { ticker, pass } = started(50);
+  pass(30);
+  ticker.wakeBy(Number.NEGATIVE_INFINITY);
+  expect(pass(51)).toEqual([31, 50]);
+});
+
+test.each([{ hasWork: true }, { stalledMs: 40 }])('ticks come quickly with %j', (state) => {
+  const { node, pass } = started(50);
+  Object.assign(node, state);
+  expect(pass(80)).toEqual([50, 10, 10, 10]);
+});
