@@ -50,10 +50,15 @@ class Model {
     if (random.chance(0.005)) return this.#compact(this.events.length - random.pick([1, random.integer(1, 300)]));
     if (random.chance(0.15)) return this.#delete(randomRange(random));
     const keys = random.chance(0.1) ? KEYS.filter(() => random.chance(0.1)) : [random.pick(KEYS)];
-    const bytes = random.chance(0.002) && keys.length === 1 ? 1_200_000 : random.pick([0, 9, 9, 9, 200, 3000]);
+    const bytes = random.pick([0, 9, 9, 9, 200, 3000]);
     if (keys.length > 0) this.#put(keys, VALUES.subarray(this.log.length, this.log.length + bytes));
-    // With `prev_kv`, this one event is larger than a fragment.
-    if (bytes > 1e6) this.#put(keys, VALUES.subarray(0, bytes));
+  }
+
+  /** With `prev_kv`, the last of these revisions needs two fragments. */
+  changeMuch(random: Random): void {
+    const keys = KEYS.slice(random.integer(40, 80)).slice(0, 2);
+    for (const key of keys) this.#put([key], VALUES.subarray(0, 1_100_000));
+    this.#put(keys, VALUES.subarray(0, 9));
   }
 
   #put(keys: Buffer[], value: Buffer): void {
@@ -259,6 +264,7 @@ test.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
     for (const client of clients) client.connect(random.pick(nodes));
     for (let step = 0; step < 1400; step++) {
       model.change(random);
+      if (step % 500 === 300) model.changeMuch(random);
       const [node, client] = [random.pick(nodes), random.pick(clients)];
       if (random.chance(0.3)) node.apply(model, random.integer(1, 30));
       if (random.chance(0.2)) node.machine.sweep(random.integer(1, 300));
