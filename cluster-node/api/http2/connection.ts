@@ -13,6 +13,7 @@ import { FrameInput } from './frame-input.ts';
 import { noTable } from './header-block.ts';
 import { HeaderDecoder, type RequestHeaders } from './header-decoder.ts';
 import { Output } from './output.ts';
+import { Pings } from './pings.ts';
 import { ResetAllowance } from './reset-allowance.ts';
 import { encodeSettings, readSettings, SETTING_BYTES } from './settings.ts';
 import { Http2Stream, STREAM_WINDOW, type StreamHost } from './stream.ts';
@@ -67,6 +68,7 @@ export class Http2Connection implements StreamHost {
   readonly #options: ConnectionOptions;
   readonly #input = new FrameInput(MAX_HEADER_BYTES, (frame) => this.#onFrame(frame));
   readonly #decoder = new HeaderDecoder(MAX_HEADER_BYTES);
+  readonly #pings: Pings;
   readonly #resets = new ResetAllowance();
   readonly #streams = new NumberMap<Http2Stream>();
   /** Streams with more data than flow control allows now. */
@@ -87,6 +89,7 @@ export class Http2Connection implements StreamHost {
     this.#socket = socket;
     this.#options = options;
     this.output = new Output(socket, () => this.#onWritten());
+    this.#pings = new Pings(this.output);
     this.#sendSettings();
     socket.on('data', (chunk: Buffer) => this.#receive(chunk));
     socket.on('close', () => this.#end());
@@ -255,8 +258,7 @@ export class Http2Connection implements StreamHost {
 
   #onPing(frame: Frame): void {
     expectForm(frame, { isOfStream: false, bytes: 8 });
-    if ((frame.flags & flag.ack) === 0)
-      this.output.frame({ type: frameType.ping, flags: flag.ack, streamId: 0 }, frame.payload);
+    if ((frame.flags & flag.ack) === 0) this.#pings.onPing(frame.payload);
   }
 
   #onWindowUpdate(frame: Frame): void {
@@ -320,6 +322,7 @@ export class Http2Connection implements StreamHost {
 
   #onWritten(): void {
     this.#writtenAt = this.round;
+    this.#pings.onWritten();
     this.#pump();
   }
 

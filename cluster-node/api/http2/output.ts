@@ -17,6 +17,8 @@ const NOTHING = Buffer.alloc(0);
 const spareBuffers: Buffer[] = [];
 
 export class Output {
+  /** The payload of all frames so far. */
+  totalBytes = 0;
   readonly #socket: Socket;
   readonly #onWritten: () => void;
   #bytes: Buffer = NOTHING;
@@ -61,6 +63,7 @@ export class Output {
     bytes[at + 8] = streamId;
     bytes.set(payload, at + FRAME_HEAD_BYTES);
     this.#used = end;
+    this.totalBytes += payload.length;
     if (this.#isFlushDue) return;
     this.#isFlushDue = true;
     // Flush after all ready promises have run: one turn produces many answers.

@@ -1,0 +1,37 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { BANDWIDTH_PING, Pings } from './pings.ts';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+function pinged() {
+  const answers: Uint8Array[] = [];
+  const output = { totalBytes: 100, frame: (_: unknown, payload: Uint8Array) => void answers.push(payload) };
+  const pings = new Pings(output);
+  pings.onPing(BANDWIDTH_PING);
+  pings.onWritten();
+  expect(answers).toEqual([]);
+  return { answers, output, pings };
+}
+
+test('a ping for the bandwidth is answered late while little is sent', () => {
+  const { answers } = pinged();
+  vi.advanceTimersByTime(50);
+  expect(answers).toEqual([BANDWIDTH_PING]);
+});
+
+test('it is answered at once when much is sent, after it or before it', () => {
+  const { answers, output, pings } = pinged();
+  output.totalBytes += 20_000;
+  pings.onWritten();
+  expect(answers).toHaveLength(1);
+  output.totalBytes += 20_000;
+  pings.onPing(BANDWIDTH_PING);
+  expect([answers.length, vi.getTimerCount()]).toEqual([2, 0]);
+});
+
+test('any other ping is answered at once, and in order', () => {
+  const { answers, pings } = pinged();
+  pings.onPing(Buffer.alloc(8));
+  expect(answers).toEqual([BANDWIDTH_PING, Buffer.alloc(8)]);
+});

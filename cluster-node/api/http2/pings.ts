@@ -1,0 +1,50 @@
+/**
+ * Answers a client's pings. gRPC for Go pings after every response to estimate the bandwidth, unless its last ping is still
+ * unanswered. For a caller that waits for each small response, that doubles the messages. So while little is sent, the
+ * answer to this one kind of ping waits. The client's windows still grow at once under large responses.
+ */
+import type { Output } from './output.ts';
+import { DEFAULT_WINDOW, flag, frameType } from './wire.ts';
+
+export const BANDWIDTH_PING = Buffer.of(2, 4, 16, 16, 9, 14, 7, 7);
+const WAIT_MS = 50;
+/** The client enlarges its windows only when two thirds of them are used during one ping. */
+const LITTLE_BYTES = DEFAULT_WINDOW / 4;
+
+type PingOutput = Pick<Output, 'frame' | 'totalBytes'>;
+
+export class Pings {
+  readonly #output: PingOutput;
+  #answeredAtBytes = 0;
+  #waiting: NodeJS.Timeout | null = null;
+
+  constructor(output: PingOutput) {
+    this.#output = output;
+  }
+
+  onPing(payload: Buffer): void {
+    this.#answerWaiting();
+    if (this.#hasSentMuch || !payload.equals(BANDWIDTH_PING)) this.#answer(payload);
+    else this.#waiting = setTimeout(() => this.#answerWaiting(), WAIT_MS).unref();
+  }
+
+  onWritten(): void {
+    if (this.#hasSentMuch) this.#answerWaiting();
+  }
+
+  get #hasSentMuch(): boolean {
+    return this.#output.totalBytes - this.#answeredAtBytes > LITTLE_BYTES;
+  }
+
+  #answerWaiting(): void {
+    if (this.#waiting === null) return;
+    clearTimeout(this.#waiting);
+    this.#waiting = null;
+    this.#answer(BANDWIDTH_PING);
+  }
+
+  #answer(payload: Buffer): void {
+    this.#answeredAtBytes = this.#output.totalBytes;
+    this.#output.frame({ type: frameType.ping, flags: flag.ack, streamId: 0 }, payload);
+  }
+}
