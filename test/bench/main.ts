@@ -5,6 +5,7 @@
  *   limits     the times that Synod promises: writes during restarts, failovers and partitions
  *   node       three nodes beside three of etcd
  *   clients    the same, at what Kubernetes and service discovery do: watches, leases, lists
+ *   faults     whether etcd's Go client loses a write or misses an event through 50 kills, pauses and member changes
  *   recovery   five nodes beside five of etcd, after all went at once or had full disks
  *   lost-majority  `cluster recover` with 100 MB, after two hosts of three lost power
  *   changes    whether create, failover, restore and recover keep every write, also when they are killed
@@ -45,6 +46,7 @@ import { benchConsole } from './console/suite.ts';
 import { benchCounting } from './counting.ts';
 import { benchDemo } from './demo.ts';
 import { benchDrill } from './drill.ts';
+import { benchFaults } from './faults.ts';
 import { benchImport } from './hosts/import.ts';
 import { benchKilled } from './hosts/killed.ts';
 import { benchHosts } from './hosts/suite.ts';
@@ -74,6 +76,7 @@ const suites: Readonly<Record<string, Suite>> = {
   limits: { run: benchLimits, file: 'limits.ts' },
   node: { run: benchNode, file: 'node/suite.ts' },
   clients: { run: benchClients, file: 'clients/suite.ts' },
+  faults: { run: benchFaults, file: 'faults.ts' },
   recovery: { run: benchRecovery, file: 'recovery/suite.ts' },
   'lost-majority': { run: benchLostMajority, file: 'lost-majority.ts' },
   changes: { run: benchChanges, file: 'changes/suite.ts' },

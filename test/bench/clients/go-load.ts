@@ -11,7 +11,7 @@ import type { Sample } from '../node/figures.ts';
 import { cpuMsOf } from '../node/process-usage.ts';
 import { atRest, type Bench } from '../node/throughput.ts';
 
-const PROGRAM = join(import.meta.dirname, '../../../node_modules/.cache/bench-load');
+export const LOAD_PROGRAM = join(import.meta.dirname, '../../../node_modules/.cache/bench-load');
 const DEADLINE_MS = 300_000;
 
 const resultSchema = z
@@ -42,7 +42,7 @@ export function buildLoad(): Promise<void> {
   const sources = readdirSync(import.meta.dirname).filter((name) => name.endsWith('.go'));
   return buildGoProgram(
     sources.map((name) => join(import.meta.dirname, name)),
-    PROGRAM,
+    LOAD_PROGRAM,
   );
 }
 
@@ -66,7 +66,7 @@ async function measureOnce(cluster: BenchCluster, { work, count }: Load) {
   const nodes = [leader, ...cluster.nodes.filter((node) => node !== leader)];
   const pids = await Promise.all(nodes.map((node) => node.pid()));
   const endpoints = nodes.map(({ clientPort }) => `https://127.0.0.1:${clientPort}`);
-  const child = spawn(PROGRAM, [files.ca, files.cert, files.key, work, String(count), ...endpoints], {
+  const child = spawn(LOAD_PROGRAM, [files.ca, files.cert, files.key, work, String(count), ...endpoints], {
     stdio: ['pipe', 'pipe', 'inherit'],
     timeout: DEADLINE_MS,
   });

@@ -101,7 +101,7 @@ async function led(cluster: BenchCluster): Promise<BenchCluster> {
   }
 }
 
-async function writeClientFiles(root: string, authority: KeyPair): Promise<ClientFiles> {
+export async function writeClientFiles(root: string, authority: KeyPair): Promise<ClientFiles> {
   const files = { ca: join(root, 'ca.pem'), cert: join(root, 'operator.pem'), key: join(root, 'operator.key') };
   writeFileSync(files.ca, authority.certificate);
   writePair(join(root, 'operator'), await issue(authority, operatorLeaf(), Date.now()));
