@@ -4,7 +4,7 @@ import { TalkTime, Turns } from './turns.ts';
 let nowMs = 0;
 beforeEach(() => {
   nowMs = 0;
-  vi.useFakeTimers({ toFake: ['setTimeout'] });
+  vi.useFakeTimers({ toFake: ['setTimeout', 'setImmediate'] });
   vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
 });
 afterEach(() => {
@@ -38,6 +38,7 @@ test('who says little is heard at once', () => {
     turns.ask(little);
     expect(little.heard).toBe(1);
   }
+  pass(0);
   expect(vi.getTimerCount()).toBe(0);
 });
 
@@ -89,11 +90,13 @@ test('who has gone is not heard any more', () => {
   expect(one.heard).toBe(heard);
 });
 
-test('a client that waits for each answer gets no further rest', () => {
+test('short messages cause a rest only when many come in one turn of the event loop', () => {
   const turns = new Turns(new TalkTime());
-  for (let count = 0; count < 100; count++) {
-    turns.ask(talker(1, 0.05));
-    nowMs += 0.1;
-  }
-  expect(vi.getTimerCount()).toBe(0);
+  const isHeard = () => {
+    const one = talker(1, 0.25);
+    turns.ask(one);
+    return one.heard === 1;
+  };
+  for (let count = 0; count < 20; count++, pass(0)) expect(isHeard()).toBe(true);
+  expect(Array.from({ length: 5 }, isHeard)).toEqual([true, true, true, true, false]);
 });

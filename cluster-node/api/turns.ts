@@ -53,18 +53,16 @@ const MAX_REST_MS = 20;
 
 /** Serves one talker, with rests in between. */
 export class TalkTime implements Listener {
-  /** Processing time that no rest has made up for. A pause between two messages is a rest too. */
+  /** Processing time in this turn of the event loop. So a client that waits for each answer causes no rest. */
   #heardMs = 0;
-  #endedAtMs = 0;
   #isResting = false;
 
   ask(talker: Talker): void {
     if (this.#isResting) return;
     const beganMs = performance.now();
-    this.#heardMs = Math.max(0, this.#heardMs - (beganMs - this.#endedAtMs) / REST);
+    if (this.#heardMs === 0) setImmediate(() => (this.#heardMs = 0));
     talker.hear(beganMs + TURN_MS);
-    this.#endedAtMs = performance.now();
-    this.#heardMs += this.#endedAtMs - beganMs;
+    this.#heardMs += performance.now() - beganMs;
     if (this.#heardMs >= TURN_MS) this.#rest(talker);
   }
 
