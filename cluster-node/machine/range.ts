@@ -99,6 +99,9 @@ export interface Selecting {
   readonly count?: number | undefined;
 }
 
+/** Keys in one step. With values of some kilobytes, each visit misses the processor's cache. */
+const SELECTED = STEP / 4;
+
 /** If the store changes between two steps, a view must keep the revision readable. */
 export function* select(store: Store, request: RangeRequest, selecting: Selecting): Steps<Selection> {
   const { now, onKept, count: known } = selecting;
@@ -108,7 +111,7 @@ export function* select(store: Store, request: RangeRequest, selecting: Selectin
   // One more than the limit shows whether there are more.
   const wanted = request.countOnly ? 0 : isInKeyOrder ? limit + 1 : Infinity;
   const refs: VersionRef[] = [];
-  const atMost = known === undefined ? STEP : Math.min(STEP, Math.max(wanted, STEP / 8));
+  const atMost = known === undefined ? SELECTED : Math.min(SELECTED, Math.max(wanted, SELECTED / 2));
   let count = 0;
   for (let from: KeyText | null = null; ; yield) {
     const found: VersionRef[] = [];
