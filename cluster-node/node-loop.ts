@@ -51,9 +51,9 @@ export function createLoop(core: PaxosCore, parts: LoopParts): CoreLoop {
     onLogUnreadable: ({ message }) =>
       alarms.raiseFor({ kind: 'logUnreadable', text: `the log could not be read for a peer: ${message}` }, UNREADABLE),
     onEntryDamaged: parts.onEntryDamaged,
-    snapshotSlot: () => snapshots.newestSlot,
+    snapshotSlot: () => snapshots.shared?.slot ?? 0,
     offersSnapshot: (to, fromSlot) => {
-      const snapshot = snapshots.newest;
+      const snapshot = snapshots.shared;
       if (snapshot === null || parts.audit.isDisputed(snapshot.slot)) return false;
       return offers.offers({ to, fromSlot, snapshot, logBytes: storage.bytesBetween(fromSlot, snapshot.slot) });
     },

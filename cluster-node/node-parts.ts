@@ -15,6 +15,7 @@ import type { KnownDisks } from './runtime/members/known-disks.ts';
 import type { Membership } from './runtime/members/membership.ts';
 import type { LargeWrites } from './runtime/state/large-writes.ts';
 import type { LogNotes } from './runtime/state/log-notes.ts';
+import type { PauseSnapshots } from './runtime/state/pause-snapshots.ts';
 import type { Snapshots } from './runtime/state/snapshots.ts';
 import type { StateAudit } from './runtime/state/state-audit.ts';
 import type { NodeMeters } from './runtime/telemetry/sample.ts';
@@ -29,6 +30,7 @@ export interface NodeParts {
   readonly recovered: RecoveredNode;
   readonly membership: Membership;
   readonly snapshots: Snapshots;
+  readonly pauses: PauseSnapshots;
   readonly audit: StateAudit;
   readonly disks: KnownDisks;
   readonly largeWrites: LargeWrites;

@@ -326,6 +326,7 @@ export class SynodNode {
     this.#files.tick(nowMs);
     this.#descriptors.tick(nowMs);
     this.#parts.snapshots.retry(() => this.#stateNow(), nowMs);
+    if (this.#loop.leaderBallot > 0) this.#parts.pauses.tick(this.#state, this.#parts.snapshots, nowMs);
     this.#parts.alarms.tick(nowMs);
     void this.#parts.host.tick();
     return isSweeping || writingForMs > 0 || this.#port.leases.clock.isInPass;

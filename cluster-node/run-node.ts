@@ -2,6 +2,8 @@
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
+import { crc32 } from 'node:zlib';
+import { lendDigest } from './basics/digest.ts';
 import { exitReasonOf, type NodeExitCode, nodeExitCodes } from './contract/exit-codes.ts';
 import { nodeLayout } from './contract/host-layout.ts';
 import { Downtime } from './supervisor/downtime.ts';
@@ -44,6 +46,7 @@ function tuneV8(flags: readonly string[]): void {
 /** Resolves with the exit code once the node has stopped on request. When the node cannot continue, this ends the process itself. */
 export async function runNode(configPath: string): Promise<number> {
   process.umask(0o077);
+  lendDigest(crc32);
   setTimeout(() => tuneV8([RARE_FULL_COLLECTIONS]), LOADED_AFTER_MS).unref();
   const logger = createLogger();
   // Node would print these as plain text. Experimental calls are no news: the runtime is shipped with the program.

@@ -26,6 +26,7 @@ import { Membership } from './runtime/members/membership.ts';
 import { LargeWrites } from './runtime/state/large-writes.ts';
 import { checkLate } from './runtime/state/late-check.ts';
 import { LogNotes } from './runtime/state/log-notes.ts';
+import { PauseSnapshots } from './runtime/state/pause-snapshots.ts';
 import { enterQuarantine } from './runtime/state/quarantine.ts';
 import { retainedSlots } from './runtime/state/retained-slots.ts';
 import { recoverNode, WholeLogNeededError } from './runtime/birth/recover.ts';
@@ -237,8 +238,9 @@ async function prepare(
   const duties = new DutiesWatch(loaded.dutiesPath, logger);
   void duties.start();
   const endings = { onStateDiverged, onSuperseded, onEntryDamaged };
+  const pauses = new PauseSnapshots(storage);
   const notes = { disks, largeWrites, logNotes };
-  return { ...first, ...endings, ...notes, recovered, snapshots, audit, duties, hello, onTicked, downtime };
+  return { ...first, ...endings, ...notes, recovered, snapshots, pauses, audit, duties, hello, onTicked, downtime };
 }
 
 /** The log is useless without the state before it, so this asks the peers until one gives a snapshot. */

@@ -25,8 +25,17 @@ export interface DigestPart {
   readonly seed: number;
 }
 
+const LONG_BYTES = 512;
+let digestOfLong: ((value: Uint8Array) => number) | null = null;
+
+/** A process that has zlib lends its CRC-32, which gives the same and is several times as fast for long values. */
+export function lendDigest(crc32: (value: Uint8Array) => number): void {
+  digestOfLong = crc32;
+}
+
 /** CRC-32 of `value` as an unsigned 32-bit integer; 0 for an empty value. */
 export function digestOf(value: Uint8Array): number {
+  if (value.length >= LONG_BYTES && digestOfLong !== null) return digestOfLong(value);
   return digestOfPart(value, { start: 0, end: value.length, seed: 0 });
 }
 

@@ -11,7 +11,9 @@ const FETCH_COST_BYTES = 8 * 1024 * 1024;
  * What learning from the log costs, in bytes of a snapshot. An entry passes the core, is checked five times, and is
  * synced to a segment that was first filled with zeros.
  */
-const LOG_COST = { ofSlot: 1024, ofByte: 2 };
+export function logCostBytes(slots: number, logBytes: number): number {
+  return 1024 * slots + 2 * logBytes;
+}
 
 export interface SnapshotChoice {
   readonly to: MemberSlot;
@@ -29,8 +31,7 @@ export class SnapshotOffers {
   /** True counts as an offer. */
   offers({ to, fromSlot, snapshot, logBytes }: SnapshotChoice): boolean {
     const slots = snapshot.slot + 1 - fromSlot;
-    const logCost = logBytes * LOG_COST.ofByte + slots * LOG_COST.ofSlot;
-    const isQuicker = slots > 0 && snapshot.fileBytes + FETCH_COST_BYTES < logCost;
+    const isQuicker = slots > 0 && snapshot.fileBytes + FETCH_COST_BYTES < logCostBytes(slots, logBytes);
     if (!isQuicker || fromSlot <= (this.#offered.get(to) ?? 0)) return false;
     this.#offered.set(to, snapshot.slot);
     return true;

@@ -18,6 +18,7 @@ test('the newest snapshot that falls due during another is written next, and an 
   onTestFinished(() => rmSync(dataDir, { recursive: true }));
   const clusterId = 'c-test0001';
   const rule = { slotInterval: 1024, minBytes: 0, maxSlots: 1024 };
+  const audit = new StateAudit(1);
   const done: string[] = [];
   const snapshots = new Snapshots({
     store: await openSnapshotStore({ dataDir, clusterId }),
@@ -27,7 +28,7 @@ test('the newest snapshot that falls due during another is written next, and an 
     logger: pino({ enabled: false }),
     recorder: { event: () => undefined },
     peers: () => [],
-    audit: new StateAudit(1),
+    audit,
     alarms: new Alarms({ record: () => undefined }),
     trim: (slot) => done.push(`trim ${slot}`),
   });
@@ -42,6 +43,10 @@ test('the newest snapshot that falls due during another is written next, and an 
     });
   await [1024, 2048, 3072, 3100].map(takeAt)[2];
   await takeAt(3200);
+  // No schedule names this slot, so peers get it only once a majority has the same.
+  expect([snapshots.shared?.slot, snapshots.isAtRest]).toEqual([3072, false]);
+  for (const member of [1, 2]) audit.note(member, { slot: 3200, digest: 'ab' }, [1, 2, 3]);
+  expect([snapshots.shared?.slot, snapshots.isAtRest]).toEqual([3200, true]);
   await takeAt(4096);
   expect(done).toEqual(['took 1024', 'took 3072', 'trim 1024', 'took 3200', 'took 4096', 'trim 3072']);
 });

@@ -13,16 +13,16 @@ import type { SnapshotRule } from '../../machine/snapshot-schedule.ts';
 import type { MachineSnapshot } from '../../machine/snapshot-view.ts';
 import type { Hello } from '../../peer/codec.ts';
 import type { PeerTls } from '../../peer/identity.ts';
-import { fetchSnapshot, type SnapshotSink } from '../../peer/snapshot-client.ts';
+import { fetchSnapshot } from '../../peer/snapshot-client.ts';
 import { serveSnapshot } from '../../peer/snapshot-server.ts';
 import type { Recorder } from '../../recorder/recorder.ts';
 import { isNoSpace, SnapshotFailedError } from '../../storage/errors.ts';
 import type { WatchedFile } from '../../storage/file-watch.ts';
-import type { BuildFromSnapshot, BuiltSnapshot, SnapshotInfo } from '../../storage/snapshot-file.ts';
-import type { IncomingSnapshot, OfferedSnapshot } from '../../storage/snapshot-incoming.ts';
+import type { SnapshotInfo } from '../../storage/snapshot-file.ts';
 import type { SnapshotReader, SnapshotStore, SnapshotToWrite } from '../../storage/snapshot-store.ts';
 import type { Alarms } from '../events/alarms.ts';
 import { withSlabsReady } from './ready-slabs.ts';
+import { sinkOf } from './snapshot-sink.ts';
 import type { StateAudit } from './state-audit.ts';
 
 const SERVED_AT_MOST = 2;
@@ -72,7 +72,7 @@ export interface SnapshotsParts {
   /** Everybody who may be asked for a snapshot; this node is left out here. */
   readonly peers: () => readonly MemberAddress[];
   /** Snapshots of disputed slots are not given to peers, and members whose state differs from the majority's are not asked. */
-  readonly audit: Pick<StateAudit, 'isDisputed' | 'isOdd'>;
+  readonly audit: Pick<StateAudit, 'isDisputed' | 'isOdd' | 'agreedContentUpTo'>;
   /** The log may forget what is at or below this slot. */
   readonly trim: (slot: Slot) => void;
   readonly alarms: Pick<Alarms, 'raise' | 'clear'>;
@@ -90,6 +90,8 @@ export class Snapshots {
   #fetching: Promise<InstalledState | null> | null = null;
   /** Calls of `takeNow` that wait. Their snapshots replace `#waiting`. */
   #hurried = 0;
+  /** The last snapshot that was taken in a pause, and the newest one before it. */
+  #ofPause: { readonly slot: Slot; readonly before: SnapshotInfo | null } | null = null;
   #served = 0;
   #newest: SnapshotInfo | null = null;
 
@@ -107,6 +109,21 @@ export class Snapshots {
     return this.#newest?.slot ?? 0;
   }
 
+  /** The newest snapshot that peers may get. */
+  get shared(): SnapshotInfo | null {
+    return this.#isUncompared(this.newestSlot) ? (this.#ofPause?.before ?? null) : this.#newest;
+  }
+
+  /** Whether none is being written or fetched, or waits to be compared. */
+  get isAtRest(): boolean {
+    return this.#taking === null && this.#fetching === null && !this.#isUncompared(this.newestSlot);
+  }
+
+  /** The others may have missed a pause. Then nobody would notice if this node passed on damaged memory. */
+  #isUncompared(slot: Slot): boolean {
+    return slot === this.#ofPause?.slot && slot > this.#parts.audit.agreedContentUpTo;
+  }
+
   get newestFile(): WatchedFile | null {
     const newest = this.#newest;
     return newest && { path: this.#parts.store.pathOf(newest.slot), sizeBytes: newest.fileBytes };
@@ -117,8 +134,13 @@ export class Snapshots {
     const isExtra = !machine.isSnapshotDue;
     if (this.#taking !== null && isExtra) return;
     const fixed = { view: machine.snapshot(), configuration, onTaken, isExtra };
-    if (this.#taking === null)
-      return this.#takeInBackground(fixed, (bytes) => ({ afterBytes: this.#placeAmong(configuration) * bytes }));
+    if (isExtra && !machine.isExtraSnapshotDue) this.#ofPause = { slot: machine.appliedUpTo, before: this.#newest };
+    // An extra one leaves room for one that is needed.
+    const terms: Terms = (bytes) => ({
+      afterBytes: this.#placeAmong(configuration) * bytes,
+      ...(isExtra && { neededBytes: 2 * bytes }),
+    });
+    if (this.#taking === null) return this.#takeInBackground(fixed, terms);
     this.#waiting?.view.close();
     this.#waiting = fixed;
   }
@@ -162,7 +184,7 @@ export class Snapshots {
       state.onTaken?.(snapshot);
       if (before > 0 && !state.isExtra) this.#parts.trim(before);
     };
-    this.#await(this.#write(state, terms).then(onWritten, (error: Error) => this.#onFailed(error)));
+    this.#await(this.#write(state, terms).then(onWritten, (error: Error) => state.isExtra || this.#onFailed(error)));
   }
 
   #await(taking: Promise<unknown>): void {
@@ -230,7 +252,7 @@ export class Snapshots {
   /** A node with damaged memory must not pass its state on before the other members have noticed. */
   async #openUndisputed(store: SnapshotStore, maxSlot: Slot | null): Promise<SnapshotReader | null> {
     for (const slot of await store.slots()) {
-      if (slot > (maxSlot ?? slot)) continue;
+      if (slot > (maxSlot ?? slot) || this.#isUncompared(slot)) continue;
       const file = this.#parts.audit.isDisputed(slot) ? null : await store.openForReading(slot);
       if (file !== null) return file;
     }
@@ -278,7 +300,7 @@ export class Snapshots {
     for (const peer of inOrder) {
       if (this.#stop.signal.aborted) return null;
       let state: InstalledState | null = null;
-      const sink = sinkOf(store, {
+      const sink = sinkOf<InstalledState>(store, {
         onBegin: ({ slot, fileBytes }, fromByte) =>
           logger.info({ slot, fileBytes, fromByte, peer: peer.name }, 'fetching a snapshot'),
         build: (stream, whole) => this.#build(stream, whole),
@@ -323,6 +345,8 @@ export class Snapshots {
   }
 
   #found(snapshot: SnapshotInfo, isExtra = false): void {
+    // The log may be trimmed up to this one, so peers must be able to get it.
+    if (!isExtra && snapshot.slot === this.#ofPause?.slot) this.#ofPause = null;
     if (!isExtra) this.#trimSlot = Math.max(this.#trimSlot, snapshot.slot);
     if (snapshot.slot > this.newestSlot) this.#newest = snapshot;
   }
@@ -330,31 +354,4 @@ export class Snapshots {
 
 function fix({ machine, configuration }: InstalledState): FixedState {
   return { view: machine.snapshot(), configuration };
-}
-
-interface SinkHooks {
-  readonly onBegin: (offer: OfferedSnapshot, fromByte: number) => void;
-  readonly build: BuildFromSnapshot<InstalledState>;
-  readonly onComplete: (snapshot: BuiltSnapshot<InstalledState>) => void;
-}
-
-/** Writes a peer's snapshot to a file that is kept when the transfer is interrupted, and builds the state meanwhile. */
-function sinkOf(store: SnapshotStore, { onBegin, build, onComplete }: SinkHooks): SnapshotSink {
-  let incoming: IncomingSnapshot | null = null;
-  let building: Promise<BuiltSnapshot<InstalledState>> | null = null;
-  return {
-    begin: async (offer) => {
-      incoming = await store.receive(offer);
-      building = incoming.follow(build);
-      onBegin(offer, incoming.offset);
-      return incoming.offset;
-    },
-    append: async (parts) => {
-      if (!(await incoming?.append(incoming.offset, parts))) throw new Error('more bytes came than were offered');
-    },
-    finish: async () => {
-      if (incoming !== null && building !== null) onComplete(await store.accept(incoming, building));
-    },
-    leave: async () => incoming?.close(),
-  };
 }

@@ -39,7 +39,7 @@ export class StateKeeper {
 
   /** Takes a step of the next slot. While that is unfinished, call this again with the same entry. */
   apply(slot: Slot, value: Uint8Array): Progress {
-    const { membership, onConfiguration, snapshots, alarms, check } = this.#parts;
+    const { membership, onConfiguration, alarms, check } = this.#parts;
     const applied = this.#machine.isSettled ? this.#machine.begin(slot, value) : this.#machine.goOn();
     if (applied === 'unfinished') return applied;
     // The alarm is raised when no peer gives a snapshot. A peer whose log reaches back far enough also solves the problem.
@@ -49,11 +49,15 @@ export class StateKeeper {
     check.onApplied(slot, this.#machine.checksum);
     // Beside earlier releases, a snapshot in between would trim the log beyond every snapshot that they could supply.
     const isDue = this.#machine.isSnapshotDue || this.#machine.isExtraSnapshotDue;
-    if (isDue && (this.#machine.isSnapshotScheduled || !this.#parts.hasOlderMember())) {
-      check.onSnapshotDue();
-      snapshots.take(this.#machine, membership.configuration, (taken) => check.onSnapshot(taken));
-    }
+    if (isDue && (this.#machine.isSnapshotScheduled || !this.#parts.hasOlderMember())) this.takeSnapshot();
     return applied;
+  }
+
+  /** Only while no entry is unfinished. */
+  takeSnapshot(): void {
+    const { check, snapshots, membership } = this.#parts;
+    check.onSnapshotDue();
+    snapshots.take(this.#machine, membership.configuration, (taken) => check.onSnapshot(taken));
   }
 
   /** Keeps a state built from a peer's snapshot until the core calls for it (`install`). */

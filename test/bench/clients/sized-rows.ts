@@ -15,6 +15,8 @@ const ASK_EVERY_MS = 20;
 const DEADLINE_MS = 180_000;
 /** Memory is read this long after the last request. */
 const CALM_MS = 30_000;
+/** Time for snapshots and compactions, which may begin late and use too little CPU for `atRest` to see. */
+const AFTER_FILL = { ms: 2000, msPerMegabyte: 70 };
 
 type Figures = Record<string, number>;
 
@@ -30,6 +32,7 @@ async function fill(bench: Bench, { cluster, leader }: { cluster: BenchCluster; 
   if (errors > total / 100) throw new Error(`${cluster.name} refused ${errors} of ${total} puts`);
   if (filled.has(cluster)) await compact(leader);
   filled.add(cluster);
+  await sleep(AFTER_FILL.ms + AFTER_FILL.msPerMegabyte * size.megabytes * size.share);
 }
 
 async function fillOnce(bench: Bench, size: Size): Promise<void> {
