@@ -15,18 +15,21 @@ test('a head and its bytes are the frame that every release reads', () => {
 test('the socket waits for a busy reader, who then gets every whole frame before the end', async () => {
   const socket = new PassThrough();
   const frames = new ArrivingFrames(socket);
+  socket.on('data', (chunk: Buffer) => {
+    for (const part of [chunk.subarray(0, 2), chunk.subarray(2)]) frames.push(part);
+  });
   const paused = once(socket, 'pause');
   for (let offset = 0; offset < 40; offset++) socket.write(frameAt(offset));
   socket.end(frameAt(40).subarray(0, 100));
   await paused;
-  for (let offset = 0; offset < 40; offset++)
+  for (let offset = 0; offset < 40; offset++, frames.release())
     expect((await frames.next()).equals(frameAt(offset).subarray(4))).toBe(true);
   await expect(frames.next()).rejects.toThrow('the connection ended too early');
 });
 
 test('bytes that are no frame fail the reader, not the process', async () => {
-  const socket = new PassThrough();
-  const next = new ArrivingFrames(socket).next();
-  socket.write(Buffer.alloc(4));
+  const frames = new ArrivingFrames(new PassThrough());
+  const next = frames.next();
+  frames.push(Buffer.alloc(4));
   await expect(next).rejects.toThrow(FrameError);
 });

@@ -15,11 +15,13 @@ const SILENCE_MS = 10_000;
 /** A peer that stays below this rate is too slow to be useful, so another one is asked. */
 const LEAST_BYTES_PER_MS = 64;
 const PATIENCE_MS = 15_000;
+const TLS_RECORD_BYTES = 16 * 1024;
 
 /** Receives the bytes. Calls never overlap. */
 export interface SnapshotSink {
   /** Prepares for this file; returns how many of its bytes are already here. */
   begin(offer: Pick<SnapshotOffer, 'slot' | 'sha256' | 'fileBytes'>): Promise<number>;
+  /** The parts are valid until this resolves. */
   append(parts: readonly Uint8Array[]): Promise<void>;
   /** All bytes have arrived: verifies and keeps the snapshot. If it is damaged, discards it and throws. */
   finish(): Promise<void>;
@@ -43,10 +45,17 @@ export async function fetchSnapshot(options: {
   readonly signal: AbortSignal;
 }): Promise<Slot> {
   const { peer, hello, sink, minSlot, maxSlot, signal } = options;
+  const buffer = Buffer.allocUnsafeSlow(TLS_RECORD_BYTES);
+  const callback = (bytes: number): boolean => {
+    bodies.push(buffer.subarray(0, bytes));
+    return true;
+  };
+  const reading = { onread: { buffer, callback } };
   const socket = connectTls(options.tls, {
     host: peer.address,
     port: peer.peerPort,
     ...releaseOffer,
+    ...reading,
     minVersion: 'TLSv1.3',
     checkServerIdentity: checkNodeIdentity(peer.nodeId),
   });
@@ -91,6 +100,7 @@ export async function fetchSnapshot(options: {
           received += chunk.bytes.length;
         } while (bodies.hasNext && received < offer.fileBytes);
         await sink.append(parts);
+        bodies.release();
       }
     } catch (error) {
       await sink.leave();

@@ -30,10 +30,10 @@ export class LogReader {
    * Returns consecutive decided entries from `fromSlot`, up to `maxBytes` of values; at least one if there is any. Only
    * entries that a record on disk marks as decided are returned. The result ends before a damaged record; if the first
    * one is damaged, this throws EntryDamagedError. Throws LogTrimmedError for a slot below the log's first. Values
-   * share the buffer of one read, so copy those that you keep.
+   * share the buffer of one read, so copy those that you keep. With `memory`, the result is what one read into it holds.
    */
-  readEntries(fromSlot: Slot, maxBytes: number): Promise<Entry[]> {
-    const result = this.#last.then(() => this.#readEntries(fromSlot, maxBytes));
+  readEntries(fromSlot: Slot, maxBytes: number, memory?: Buffer): Promise<Entry[]> {
+    const result = this.#last.then(() => this.#readEntries(fromSlot, maxBytes, memory));
     this.#last = result.catch(() => undefined);
     return result;
   }
@@ -43,14 +43,16 @@ export class LogReader {
     await this.#segments.close();
   }
 
-  async #readEntries(fromSlot: Slot, maxBytes: number): Promise<Entry[]> {
+  async #readEntries(fromSlot: Slot, maxBytes: number, memory?: Buffer): Promise<Entry[]> {
     const { firstSlot } = this.#index;
     this.#segments.forget();
     if (fromSlot < firstSlot) throw new LogTrimmedError(fromSlot, firstSlot);
     const entries: Entry[] = [];
     let bytes = 0;
     for (let slot = fromSlot; slot <= this.#index.decidedUpTo; slot++) {
-      const entry = this.#known(slot) ?? (await this.#readUnlessTrimmed(slot));
+      const known = this.#known(slot);
+      if (known === null && memory !== undefined && entries.length > 0) break;
+      const entry = known ?? (await this.#readUnlessTrimmed(slot, memory));
       if (entry === null) {
         if (entries.length > 0) break;
         if (slot < this.#index.firstSlot) throw new LogTrimmedError(slot, this.#index.firstSlot);
@@ -71,9 +73,9 @@ export class LogReader {
   }
 
   /** The slot's segment may be removed during the read; the error is then meaningless. */
-  async #readUnlessTrimmed(slot: Slot): Promise<Entry | null> {
+  async #readUnlessTrimmed(slot: Slot, memory?: Buffer): Promise<Entry | null> {
     try {
-      return await this.#read(slot);
+      return await this.#read(slot, memory);
     } catch (error) {
       if (slot < this.#index.firstSlot) return null;
       throw error;
@@ -95,9 +97,10 @@ export class LogReader {
   }
 
   /** null if the entry is missing or fails its check. */
-  async #read(slot: Slot): Promise<Entry | null> {
+  async #read(slot: Slot, memory?: Buffer): Promise<Entry | null> {
     const place = this.#index.find(slot);
     if (place === null) return null;
+    if (memory !== undefined) await this.#segments.bytes(place, RECORD_HEADER_BYTES, memory);
     const header = await this.#segments.header(slot, place);
     if (header === null) return null;
     await this.#segments.bytes(place, recordBytes(header.payloadBytes));

@@ -8,7 +8,7 @@ import { LOG_FOLDER, MARK_FILE, segmentFile, segmentOf } from './log/commands.ts
 import { decodeMark, type Mark } from './log/mark.ts';
 import { type RecoveredLog, recoverLog, type Settle } from './log/scan.ts';
 import { recoverUnsealed, type Sealed, type SealedFiles } from './log/sealed.ts';
-import { productSizes, segmentMemory } from './sizes.ts';
+import { productSizes } from './sizes.ts';
 
 export interface OpenedLog {
   readonly log: RecoveredLog;
@@ -19,7 +19,8 @@ export interface OpenedLog {
 /** For a folder that has a superblock. Throws DataDamagedError if a vote may be lost, and changes nothing then. */
 export async function openLog(dataDir: string, salt: number, snapshotSlot: Slot): Promise<OpenedLog> {
   const options = { salt, mark: await readMark(dataDir, salt), segmentBytes: productSizes.segmentBytes };
-  const memory = segmentMemory();
+  // One buffer for all segments: touching new pages costs as much as reading the log.
+  const memory = Buffer.allocUnsafeSlow(options.segmentBytes + 1);
   const pathOf = (segment: number) => join(dataDir, segmentFile(segment));
   const files: SealedFiles = {
     segments: await segmentsIn(dataDir),

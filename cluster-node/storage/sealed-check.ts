@@ -10,7 +10,7 @@ import type { Damage } from './log/damage.ts';
 import type { EntryIndex } from './log/entry-index.ts';
 import { checkSealed, type Sealed } from './log/sealed.ts';
 import type { LogDriver } from './log-driver.ts';
-import { segmentMemory } from './sizes.ts';
+import { MAPPED_BYTES } from './sizes.ts';
 
 const RETRY_MS = 500;
 
@@ -53,7 +53,7 @@ export class SealedCheck {
   async #check(): Promise<void> {
     const { sealed, index, driver } = this.#parts;
     if (sealed === null) return;
-    const memory = segmentMemory();
+    const memory = Buffer.allocUnsafeSlow(MAPPED_BYTES);
     const steps = checkSealed(sealed, index);
     let step = steps.next();
     while (!step.done) step = steps.next(await (step.value === null ? nextTurn(null) : this.#read(step.value, memory)));

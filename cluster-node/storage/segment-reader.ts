@@ -36,9 +36,9 @@ export class SegmentReader {
 
   /**
    * null past the end of the file. The bytes may come from an earlier read, and so miss anything written since the last
-   * `forget`.
+   * `forget`. A read fills `memory` if that is large enough, and else a new buffer.
    */
-  async bytes({ segment, offset }: EntryLocation, length: number): Promise<Uint8Array | null> {
+  async bytes({ segment, offset }: EntryLocation, length: number, memory?: Buffer): Promise<Uint8Array | null> {
     const known = this.#window;
     if (
       known?.segment === segment &&
@@ -46,7 +46,7 @@ export class SegmentReader {
       offset + length <= known.start + known.frame.bytes.length
     )
       return known.frame.bytes.subarray(offset - known.start, offset - known.start + length);
-    const bytes = Buffer.allocUnsafe(Math.max(this.#windowBytes, length));
+    const bytes = memory && memory.length >= length ? memory : Buffer.allocUnsafe(Math.max(this.#windowBytes, length));
     const read = await readFully(await this.#handle(segment), bytes, offset);
     this.#window = { segment, start: offset, frame: frameOf(new Uint8Array(bytes.buffer, bytes.byteOffset, read)) };
     return read < length ? null : bytes.subarray(0, length);

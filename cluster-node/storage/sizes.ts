@@ -5,8 +5,3 @@ export const productSizes: LogSizes = { segmentBytes: 16 * 1024 * 1024, batchByt
 
 /** glibc maps blocks of this size by themselves, and so returns them to the system. Untouched pages cost nothing. */
 export const MAPPED_BYTES = 32 * 1024 * 1024;
-
-/** Room for a segment, and a byte that shows a longer file. Use it again: new pages cost as much as reading the log. */
-export function segmentMemory(): Buffer {
-  return Buffer.allocUnsafeSlow(MAPPED_BYTES).subarray(0, productSizes.segmentBytes + 1);
-}

@@ -218,9 +218,9 @@ export class Storage {
   }
 
   /** See LogReader.readEntries. */
-  async readEntries(fromSlot: Slot, maxBytes: number): Promise<Entry[]> {
+  async readEntries(fromSlot: Slot, maxBytes: number, memory?: Buffer): Promise<Entry[]> {
     if (fromSlot >= this.firstSlot && fromSlot <= this.sealed.upTo) await this.sealed.run();
-    return this.#reader.readEntries(fromSlot, maxBytes);
+    return this.#reader.readEntries(fromSlot, maxBytes, memory);
   }
 
   /**

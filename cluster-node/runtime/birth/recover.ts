@@ -124,9 +124,11 @@ async function replay(
 ): Promise<{ configuration: Configuration; fromSlot: Slot }> {
   let current = configuration;
   let fromSlot = machine.appliedUpTo + 1;
+  // New buffers would cost page faults and full collections. The machine copies what it keeps.
+  const memory = Buffer.allocUnsafeSlow(REPLAY_BYTES);
   while (machine.appliedUpTo < storage.recovered.decidedUpTo) {
     onProgress(`it executes its log: slot ${machine.appliedUpTo} of ${storage.recovered.decidedUpTo}`);
-    const entries = await storage.readEntries(machine.appliedUpTo + 1, REPLAY_BYTES);
+    const entries = await storage.readEntries(machine.appliedUpTo + 1, REPLAY_BYTES, memory);
     for (const { slot, value } of entries) {
       machine.apply(slot, value);
       checksums.note(slot, machine.checksum);

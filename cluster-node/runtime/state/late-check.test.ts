@@ -45,6 +45,7 @@ test('a damaged sealed segment loses no promise, and is dropped only for a sound
   // A peer that asks early waits for the check.
   expect(await storage.readEntries(2, 10)).toMatchObject([{ slot: 2 }]);
   await expect(storage.readEntries(1, 10)).rejects.toThrow('slot 1 is damaged');
+  expect((await storage.readEntries(3, 10, Buffer.alloc(1000)))[0]?.value.length).toBe(9_000_000);
   const whole = readFileSync(snapshot);
 
   const otherDigest = Buffer.from(whole).fill(0, whole.length - 32);
