@@ -46,7 +46,7 @@ describe.skipIf(obstacle !== '')('the whole job in the desktop application', { t
   }
 
   async function connectionIn(where: Locator): Promise<string[]> {
-    const options = { endpoints: 'endpoints', cacert: 'authority', cert: 'certificate', key: 'key' };
+    const options = { endpoints: 'endpoints', cacert: 'CA', cert: 'certificate', key: 'key' };
     return Promise.all(
       Object.entries(options).map(
         async ([option, term]) => `--${option}=${await where.getByTestId(`connect-${term}`).innerText()}`,
