@@ -33,6 +33,11 @@ const EARLY_COMPILING = ['--invocation-count-for-maglev=100', '--invocation-coun
  * collect twice a second.
  */
 const RARE_FULL_COLLECTIONS = '--heap-growing-percent=300';
+/**
+ * Frees the buffers of past requests after 16 MiB instead of 64. The C library keeps as much as they ever took. Set at
+ * run time, this leaves the size of the young generation as it is.
+ */
+const EARLY_FREEING = '--scavenger-max-new-space-capacity-mb=4';
 /** Once a flag has changed, V8 rejects the code that Node brings compiled. So the log's thread should have loaded by then. */
 const LOADED_AFTER_MS = 1000;
 /** The real election and the clients that have waited come first. */
@@ -47,7 +52,7 @@ function tuneV8(flags: readonly string[]): void {
 export async function runNode(configPath: string): Promise<number> {
   process.umask(0o077);
   lendDigest(crc32);
-  setTimeout(() => tuneV8([RARE_FULL_COLLECTIONS]), LOADED_AFTER_MS).unref();
+  setTimeout(() => tuneV8([RARE_FULL_COLLECTIONS, EARLY_FREEING]), LOADED_AFTER_MS).unref();
   const logger = createLogger();
   // Node would print these as plain text. Experimental calls are no news: the runtime is shipped with the program.
   process.removeAllListeners('warning').on('warning', (err) => {

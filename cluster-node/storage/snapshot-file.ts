@@ -132,8 +132,8 @@ export class SnapshotEncoder {
 export interface ReadOptions {
   /** A chunk is valid only until the next is requested. */
   readonly reusesMemory?: boolean;
-  /** Checks the CRCs only. The SHA-256 takes as long as building the state does. */
-  readonly skipsDigest?: boolean;
+  /** Leaves the content to the reader, which checks the CRC that ends the machine's stream. */
+  readonly skipsContent?: boolean;
   /** For a file that still grows: resolves when it has this many bytes, or will get no more. */
   readonly arrived?: (bytes: number) => Promise<void>;
 }
@@ -150,7 +150,7 @@ export async function* readSnapshotFile(
   const handle = await open(path, 'r');
   try {
     const { header, bytes: headerBytes } = await readHeader(handle, path);
-    const hash = options.skipsDigest ? null : createHash('sha256');
+    const hash = options.skipsContent ? null : createHash('sha256');
     const ahead = new ReadAhead(handle, headerBytes, options);
     let offset = headerBytes;
     let machineBytes = 0;
@@ -164,7 +164,8 @@ export async function* readSnapshotFile(
         return { ...header, sha256, machineBytes, fileBytes: offset + TRAILER_BYTES };
       }
       const chunk = present.subarray(CHUNK_HEADER_BYTES, CHUNK_HEADER_BYTES + length);
-      if (length > CHUNK_BYTES || chunk.length < length || crc32(chunk, index) !== present.readUInt32LE(4))
+      const isChanged = !options.skipsContent && crc32(chunk, index) !== present.readUInt32LE(4);
+      if (length > CHUNK_BYTES || chunk.length < length || isChanged)
         throw damaged(path, `chunk ${index} at byte ${offset} does not check`);
       hash?.update(chunk);
       machineBytes += length;

@@ -165,7 +165,7 @@ export class SnapshotStore {
   /**
    * Runs `build` on the newest snapshot that is intact and that it can read, in one pass through the file; null if
    * there is none. `onDamaged` is called for each newer one that cannot be used. Throws the system's errors.
-   * Only the CRCs are checked; `checkAgain` does the rest.
+   * `build` must check the stream's own CRC; `checkAgain` does the rest.
    */
   async load<T>(build: BuildFromSnapshot<T>, onDamaged: (error: DataDamagedError) => void): Promise<T | null> {
     for (const slot of await this.slots()) {
@@ -199,7 +199,7 @@ export class SnapshotStore {
       const { info, built } = await buildFromSnapshotFile(
         path,
         (stream, whole) => build(stream, () => this.#own(path, slot, whole())),
-        { skipsDigest: true },
+        { skipsContent: true },
       );
       this.#checked.set(slot, this.#own(path, slot, info));
       return built;

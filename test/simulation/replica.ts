@@ -20,7 +20,7 @@ import type { SeededWorld } from './world.ts';
 
 const CALM_FETCH_MS = 5;
 /** Entries count as so large that a snapshot is quicker than a few of them. */
-const ENTRY_BYTES = 2 ** 21;
+const ENTRY_BYTES = 2 ** 20;
 
 export interface ReplicaParts {
   readonly world: SeededWorld;

@@ -29,7 +29,7 @@ export async function checkLate(snapshotSlot: Slot, parts: LateCheckParts): Prom
   const { damages } = storage.sealed;
   eventLog.onDamages(damages, false);
   if (snapshot instanceof DataDamagedError) {
-    logger.error({ err: snapshot }, 'the snapshot was damaged after the start; writing another');
+    logger.error({ err: snapshot }, 'the newest snapshot is damaged; writing another');
     snapshots.renew();
   } else if (damages.length > 0) {
     // These segments can no longer stand in for the snapshot, so a second snapshot takes their place.

@@ -1,12 +1,12 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
 import { firstConfiguration } from '../../contract/configuration.ts';
 import { KeyValueMachine } from '../../machine/machine.ts';
 import { helloOf } from '../../peer/codec.ts';
-import { openSnapshotStore } from '../../storage/snapshot-store.ts';
+import { openSnapshotStore, SnapshotStore } from '../../storage/snapshot-store.ts';
 import { Alarms } from '../events/alarms.ts';
 import { Snapshots } from './snapshots.ts';
 import { StateAudit } from './state-audit.ts';
@@ -49,4 +49,21 @@ test('the newest snapshot that falls due during another is written next, and an 
   expect([snapshots.shared?.slot, snapshots.isAtRest]).toEqual([3200, true]);
   await takeAt(4096);
   expect(done).toEqual(['took 1024', 'took 3072', 'trim 1024', 'took 3200', 'took 4096', 'trim 3072']);
+
+  // The start checks less than the whole file, yet no changed byte gives it another state.
+  const path = snapshots.newestFile?.path as string;
+  const whole = readFileSync(path);
+  const streamOf = (of?: KeyValueMachine) => Array.from(of?.snapshot().chunks() ?? [], (chunk) => chunk.join()).join();
+  for (let at = whole.length - 160; at < whole.length; at += 3) {
+    writeFileSync(path, whole.with(at, (whole[at] as number) ^ 1));
+    const store = new SnapshotStore(dirname(path), { dataDir, clusterId });
+    const loaded = await store.load(
+      (stream) => KeyValueMachine.restore(stream),
+      () => undefined,
+    );
+    expect(loaded?.appliedUpTo === 3200 || streamOf(loaded ?? undefined) === streamOf(machine), `byte ${at}`).toBe(
+      true,
+    );
+    expect(await store.checkAgain(4096)).toBeInstanceOf(Error);
+  }
 });
