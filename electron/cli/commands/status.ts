@@ -219,6 +219,7 @@ function verdictLines(cluster: ClusterView): string[] {
     ...wayToRecover(cluster),
     ...cluster.unfinished.map((sentence) => `unfinished: ${sentence}`),
     ...below.map((hint) => `  ${hint}`),
+    ...(health.overload ? [`load: ${health.overload.text} ${health.overload.nextStep}`] : []),
   ];
 }
 
