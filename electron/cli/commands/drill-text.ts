@@ -12,9 +12,10 @@ import { localPath } from '../local-path.ts';
 import { grid, table } from '../table.ts';
 
 export function describePreview(preview: DrillPreview): Lines {
+  const effectsOf = (name: string) => (preview.effects ?? []).flatMap(({ step, text }) => (step === name ? text : []));
   return [
     preview.about ? labelled(`${preview.name}: `, preview.about) : preview.name,
-    ...indented(preview.steps),
+    ...indented(preview.steps.flatMap((name) => [name, ...indented(effectsOf(name))])),
     preview.layers ?? [],
     preview.load ? `Load: ${preview.load}` : [],
     preview.probes?.length ? ['Probes:', ...indented(preview.probes)] : [],
