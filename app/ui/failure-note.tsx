@@ -2,12 +2,12 @@ import { ChevronRight, OctagonAlert } from 'lucide-react';
 import { useState } from 'react';
 import type { Failure } from '../../electron/contract/model.ts';
 import { failureOf } from '../state/failure.ts';
-import { hintsFor } from './hints.tsx';
 import { Button } from './button.tsx';
 import { cn } from './class-names.ts';
+import { hintsFor } from './hints.tsx';
+import { Prose } from './prose.tsx';
 import { RunbookLinks } from './runbook-link.tsx';
 import { ScrollRegion } from './scroll-region.tsx';
-import { Prose } from './prose.tsx';
 
 /** A failure: what failed, where, with which command, and what to do. The raw output can be unfolded. Also takes a call's `error`. */
 export function FailureNote({ failure: given, className }: { failure: Failure | Error | null; className?: string }) {
@@ -48,7 +48,7 @@ export function FailureNote({ failure: given, className }: { failure: Failure | 
 }
 
 function Line(props: { term: string; value: string | null; mono?: boolean; strong?: boolean }) {
-  if (props.value === null || props.value === '') return null;
+  if (!props.value) return null;
   return (
     <>
       <dt className="text-faint">{props.term}</dt>

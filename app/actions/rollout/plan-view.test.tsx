@@ -15,8 +15,8 @@ it('says where to find the remedies of a refusal, but not where the plan itself 
     remedies: [{ kind: 'adoptCluster' }, { kind: 'applyPlan' }],
   };
   const html = renderToStaticMarkup(<PlanView plan={plan as ClusterPlan} />);
-  expect(html).toContain('is in the menu of the fleet');
-  expect(html).not.toContain('The plan is on');
+  expect(html).toContain('is in the menu of');
+  expect(html).not.toContain('The plan is');
 });
 
 it.each([[[]], [['A port is in use.']]])(

@@ -258,7 +258,7 @@ describe('the plan of a recovery', () => {
     expect(recovery.outline(parts, { clusterId: 'c-00000001', without: [], agreed })).toMatchObject({
       confirms: { name: 'orders' },
       lock: { nodeIds: agreed.survivors },
-      steps: [{ title: expect.stringContaining("CA's key") }],
+      steps: [{ title: expect.stringContaining('CA key') }],
     });
   });
 
