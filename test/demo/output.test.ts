@@ -33,7 +33,7 @@ describe.runIf(noTerminals === '')('at a terminal', () => {
   ])('NO_COLOR=%j: colours are %s', async (value, isColoured) => {
     const path = (name: string) =>
       JSON.stringify(fileURLToPath(new URL(`../../electron/cli/${name}`, import.meta.url)));
-    const program = `import { print } from ${path('output.ts')}; import { table } from ${path('table.ts')}; print(table(['state'], [['failed']]));`;
+    const program = `import { print } from ${path('output.ts')}; import { grid } from ${path('table.ts')}; print(grid(['state'], [['failed']]));`;
     const words = [process.execPath, '--input-type=module-typescript', '-e', program];
     // Node takes no colours for granted where CI is set.
     const env = { NO_COLOR: value, FORCE_COLOR: undefined, CI: undefined, TERM: 'xterm-256color' };
