@@ -10,6 +10,7 @@ import {
 } from '../../contract/adoption.ts';
 import { adoptedColumns } from '../../contract/tables.ts';
 import { createPrivateFile, syncFolder } from '../../engine/computer/private-files.ts';
+import { counted } from '../../engine/status/wording.ts';
 import { command } from '../command.ts';
 import { agree } from '../consent.ts';
 import { failureIn, note, printResult, UsageError } from '../context.ts';
@@ -162,7 +163,7 @@ function describeShared(shared: SharedRecord): Lines {
       ? 'no record was found'
       : `record ${record.sequence}: "${record.title}" by ${record.who} at ${new Date(record.startedAtUnixMs).toISOString()}: ${record.result}`,
     behind === null ? upToDate : [behind.message, labelled('  next: ', withHints(behind))],
-    `${hosts - unreached.length} of ${hosts} hosts answered`,
+    `${hosts - unreached.length} of ${counted(hosts, 'host')} answered`,
     ...unreached,
   ];
 }

@@ -12,6 +12,7 @@ import { labDown } from '../../engine/lab/lab.ts';
 import { labRootFor } from '../../engine/lab/lab-place.ts';
 import { type ResidueScope, settledResidue } from '../../engine/lab/residue.ts';
 import { labScope } from '../../engine/provision/lab-scope.ts';
+import { counted } from '../../engine/status/wording.ts';
 import { FleetStore } from '../../engine/store/store.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { runDemoConsole } from '../console.ts';
@@ -89,7 +90,9 @@ async function stopped(options: DemoOptions): Promise<Outcome> {
 }
 
 async function provision(client: EngineClient, nodes: number): Promise<number> {
-  note(`Starting ${nodes} SSH hosts on this computer and creating a cluster of ${nodes} nodes on them.`);
+  note(
+    `Starting ${counted(nodes, 'SSH host')} on this computer and creating a cluster of ${counted(nodes, 'node')} there.`,
+  );
   const startedAtMs = performance.now();
   await follow(client, (await client.lab.tryIt({ nodes })).operationId);
   return Math.ceil(performance.now() - startedAtMs);
