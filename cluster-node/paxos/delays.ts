@@ -10,6 +10,8 @@ const LONGEST_MS = 1500;
 const REMEMBERED_MS = 30_000;
 /** Limits how many delays are remembered. */
 const APART_MS = 200;
+/** For its first rounds of heartbeats a process is slow on any host. */
+const STARTING_ROUNDS = 40;
 
 export class Delays {
   timeoutMs: number;
@@ -21,9 +23,9 @@ export class Delays {
     this.timeoutMs = this.#configuredMs = configuredMs;
   }
 
-  /** Something has happened now, `ms` later than it should have. */
-  note(ms: number, nowMs: number): void {
-    if (ms * TIMEOUT_PER_DELAY <= this.#configuredMs || ms > LONGEST_MS) return;
+  /** Something has happened now, `ms` later than it should have. `rounds`: the age of the youngest node involved. */
+  note(ms: number, nowMs: number, rounds: number): void {
+    if (rounds < STARTING_ROUNDS || ms * TIMEOUT_PER_DELAY <= this.#configuredMs || ms > LONGEST_MS) return;
     const last = this.#seen.at(-1);
     // One stall shows in the tick and in the heartbeats of every peer.
     if (last !== undefined && nowMs - last.atMs < Math.max(ms, APART_MS)) last.ms = Math.max(last.ms, ms);

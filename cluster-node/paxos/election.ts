@@ -16,6 +16,8 @@ import type { Outbox } from './outbox.ts';
 import type { Peer, Peers } from './peers.ts';
 
 const MAX_BACK_OFF_DOUBLINGS = 4;
+/** Each direction has its own connection, so a dead member's last messages may come this long after the break. */
+const STALE_HEARTBEATS = 0.1;
 /** The most that slow disks add to a campaign's time, in election timeouts. */
 const MAX_SLOW_TIMEOUTS = 15;
 /** The candidate syncs its promise, then the voters do, and each may have to wait for an earlier sync. */
@@ -68,13 +70,15 @@ export class Election {
 
   /** Records contact with the leader of `ballot` (possibly this node). Returns whether the leader or ballot changed. */
   follow(leader: MemberSlot, ballot: Ballot): boolean {
-    this.#contactAtMs = this.#parts.out.nowMs;
+    const { out, peers } = this.#parts;
+    if (ballot === this.leaderBallot && out.nowMs < (peers.get(leader)?.staleUntilMs ?? 0)) return false;
+    this.#contactAtMs = out.nowMs;
     this.#dueAtMs = null;
     this.#slowMs = 0;
     if (leader === this.leader && ballot === this.leaderBallot) return false;
     this.leader = leader;
     this.leaderBallot = ballot;
-    this.#parts.out.event({ kind: 'leaderChanged', leader, ballot });
+    out.event({ kind: 'leaderChanged', leader, ballot });
     return true;
   }
 
@@ -173,6 +177,7 @@ export class Election {
     const { out, options, jitter, delays, peers } = this.#parts;
     const patienceMs = (this.leader === options.self ? peers.roundMs : options.heartbeatMs) * (1 + jitter.draw());
     const heardAtMs = out.nowMs - delays.timeoutMs + patienceMs;
+    peer.staleUntilMs = out.nowMs + STALE_HEARTBEATS * options.heartbeatMs;
     if (peer.heartbeatAtMs !== null) peer.heartbeatAtMs = Math.min(peer.heartbeatAtMs, heardAtMs);
     if (peer.member === this.leader) this.#contactAtMs = Math.min(this.#contactAtMs, heardAtMs);
   }

@@ -23,6 +23,8 @@ export interface Peer {
   /** The sequence of its next heartbeat, and when that should be here. */
   nextSequence: number;
   nextDueAtMs: number;
+  /** What arrives before this was under way when its connection broke, and does not show that it lives. */
+  staleUntilMs: number;
   roundTripMs: number | null;
   /** The shortest recent round trip: the link's own latency, without the time spent in queues. */
   latencyMs: number;
@@ -124,10 +126,10 @@ export class Peers {
     const { delays, membership } = this.#parts;
     // After a gap in the sequence the peer was cut off or has restarted, which is no delay.
     if (message.sequence === peer.nextSequence && membership.isVoter(peer.member))
-      delays.note(nowMs - peer.nextDueAtMs, nowMs);
+      delays.note(nowMs - peer.nextDueAtMs, nowMs, Math.min(this.sequence, message.sequence));
     peer.nextSequence = message.sequence + 1;
     peer.nextDueAtMs = nowMs + this.roundMs;
-    peer.heartbeatAtMs = nowMs;
+    if (nowMs >= peer.staleUntilMs) peer.heartbeatAtMs = nowMs;
     peer.believedLeader = message.believedLeader;
     peer.leaderBallot = message.leaderBallot;
     peer.health = message.health;
@@ -238,6 +240,7 @@ function unheard(member: MemberSlot): Peer {
     repliedAtMs: null,
     nextSequence: 0,
     nextDueAtMs: 0,
+    staleUntilMs: 0,
     roundTripMs: null,
     latencyMs: 0,
     repliedSequence: 0,

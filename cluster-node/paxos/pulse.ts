@@ -47,7 +47,7 @@ export class Pulse {
   onTick(nowMs: number, hasLeader: boolean): boolean {
     const { options, delays, peers, log } = this.#parts;
     const { heartbeatMs, electionTimeoutMs } = options;
-    delays.note(this.#stalledMs, nowMs);
+    delays.note(this.#stalledMs, nowMs, peers.sequence);
     const isRound = nowMs >= this.roundDueAtMs - EARLY_SHARE * heartbeatMs;
     if (isRound) {
       this.#quietRounds = this.#wasQuiet() ? this.#quietRounds + 1 : 0;

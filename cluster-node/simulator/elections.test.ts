@@ -26,7 +26,9 @@ function clusterOf(seed: number, memberCount = 3) {
     return world.nowMs - beganMs;
   };
   for (const node of nodes) node.start();
-  pass(1000);
+  // Processes that start are slow, which must not make them patient.
+  starve(2, 280);
+  pass(2000);
   return { world, nodes, pass, ballot, leader, starve, failoverMs };
 }
 
