@@ -116,7 +116,6 @@ export class Sweeper {
     if (versions.slabs.shouldMove(version)) {
       if (!this.#isStillThere(place)) return this.#again(place);
       moved = versions.copy(version);
-      this.#left -= Math.floor(versions.valueBytes(version) / BYTES_PER_VERSION);
       this.#replace(place, moved);
     }
     return placeAt(place, { newer: moved, version: versions.previous(moved), isDropping: false });
@@ -125,6 +124,7 @@ export class Sweeper {
   #replace({ key, newer, version }: Cursor, copy: VersionRef): void {
     if (newer !== NO_VERSION) this.#versions.setPrevious(newer, copy);
     else this.#keys.set(key, copy);
+    this.#left -= Math.floor((this.#versions.keyBytes(copy) + this.#versions.valueBytes(copy)) / BYTES_PER_VERSION);
     this.#index.replace(version, copy);
     this.#versions.drop(version);
   }
