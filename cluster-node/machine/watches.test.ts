@@ -233,3 +233,15 @@ describe('a watcher', () => {
     expect(client.heard).toEqual(['a/3', 'a/4']);
   });
 });
+
+test('a watcher gains on writers that add more in each turn than one step reads', () => {
+  const node = new Node();
+  const keys = keysOf('a', 5000);
+  const client = node.watch('a', node.putEach(keys.slice(0, 1000), 256));
+  for (let at = 1000; at < keys.length; at += 500) {
+    node.putEach(keys.slice(at, at + 500), 256);
+    node.work(1);
+  }
+  expect(node.watches.isUpToDate(client)).toBe(true);
+  expect(client.heard).toEqual(keys);
+});

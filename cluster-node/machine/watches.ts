@@ -57,6 +57,8 @@ const CHANGES_PER_STEP = 2048;
 const BY_KEY = { maxChanges: 256, minVisits: 32, maxVisits: 16_384, missedPerVisit: 4 };
 /** After catching up for this long, the node attends to its other work. */
 const TURN_MS = 0.5;
+/** To gain on busy writers, a turn goes on until it has read this many revisions for each new one, or for so long. */
+const GAINING = { readPerWritten: 2, maxMs: 10 };
 /** Wait before retrying a watcher that had room and still refused. */
 const PAUSE_MS = 100;
 
@@ -74,6 +76,8 @@ export class Watches {
   /** The watchers in step have received everything up to this revision. */
   #toldUpTo = 0;
   #isTurnDue = false;
+  /** Revisions that the cursors must still read in the turn that is due. */
+  #owedRevisions = 0;
 
   constructor(parts: WatchParts) {
     this.#parts = parts;
@@ -140,6 +144,7 @@ export class Watches {
     this.#follow(history);
     if (history !== before || from < history.byRevision.keptFrom || isTooMuch(history, from, upTo))
       return this.#startOver(from);
+    if (this.#isTurnDue) this.#owedRevisions += GAINING.readPerWritten * (upTo - from + 1);
     const { byGroup } = changesByRevision(history, this.#inStep, { from, upTo, isOneStep: false });
     for (const [{ members }, changes] of byGroup) this.#tell(members, changes, history.versions);
   }
@@ -219,14 +224,18 @@ export class Watches {
       this.#isTurnDue = false;
       this.onApplied();
       this.#repeat(() => this.#admitNext());
-      this.#repeat(() => this.#advanceNext());
+      this.#repeat(
+        () => this.#advanceNext(),
+        () => (this.#owedRevisions > 0 ? GAINING.maxMs : TURN_MS),
+      );
+      this.#owedRevisions = 0;
     });
   }
 
   /** Repeats the step until it finds nothing to do, or this turn's time is used. */
-  #repeat(step: () => boolean): void {
-    const untilMs = this.#parts.nowMs() + TURN_MS;
-    while (step()) if (this.#parts.nowMs() >= untilMs) return this.#turnSoon();
+  #repeat(step: () => boolean, allowedMs = () => TURN_MS): void {
+    const beganMs = this.#parts.nowMs();
+    while (step()) if (this.#parts.nowMs() - beganMs >= allowedMs()) return this.#turnSoon();
   }
 
   #admitNext(): boolean {
@@ -266,6 +275,7 @@ export class Watches {
     const upTo = isTooMuch(history, next, next)
       ? this.#tellHugeRevision(cursor, history)
       : this.#tellStep(cursor, history);
+    this.#owedRevisions -= upTo - next + 1;
     if (upTo < history.revision) this.#cursors.advance(cursor, upTo + 1);
     else for (const place of members) this.#putInStep(place);
     return true;
