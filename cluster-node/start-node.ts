@@ -229,10 +229,11 @@ async function prepare(
     void noteSuperseded(dataDir, generationId).then(end, end);
   };
   const { newestSlot } = snapshots;
+  const pause = () => sleep(CHECK_AFTER_MS, undefined, { ref: false });
   if (newestSlot > 0)
-    void sleep(CHECK_AFTER_MS, null, { ref: false })
-      .then(() => checkLate(newestSlot, { ...first, store, snapshots, onStateDiverged }))
-      .catch((error: unknown) => error instanceof LogClosedError || hooks.onDiskFailed(error));
+    void checkLate(newestSlot, { ...first, store, snapshots, pause, onStateDiverged }).catch(
+      (error: unknown) => error instanceof LogClosedError || hooks.onDiskFailed(error),
+    );
   const largeWrites = new LargeWrites(dataDir, logger);
   largeWrites.look(recovered.machine);
   const duties = new DutiesWatch(loaded.dutiesPath, logger);

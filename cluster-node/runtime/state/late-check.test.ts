@@ -21,11 +21,13 @@ async function folder() {
   writeFileSync(segmentPaths(dataDir)[0] as string, Buffer.alloc(4096), { flag: 'r+' });
   const { storage } = await open(dataDir, 3);
   onTestFinished(() => storage.close().then(() => rmSync(root, { recursive: true })));
-  const check = async () => {
+  const check = async ({ failures = 0 } = {}) => {
+    const noDescriptor = Object.assign(new Error('too many open files'), { code: 'EMFILE' });
     const done: string[] = [];
     await checkLate(3, {
       storage,
-      store,
+      store: { checkAgain: (slot) => (failures-- > 0 ? Promise.reject(noDescriptor) : store.checkAgain(slot)) },
+      pause: () => Promise.resolve(),
       snapshots: { renew: () => done.push('renew') },
       eventLog: { onDamages: (damages) => done.push(...damages.map(({ file }) => file)) },
       logger: { error: () => undefined },
@@ -52,6 +54,8 @@ test('a damaged sealed segment loses no promise, and is dropped only for a sound
   otherDigest.writeUInt32LE(crc32(otherDigest.subarray(-40)), whole.length - 44);
   writeFileSync(snapshot, otherDigest);
   expect(await check()).toEqual(['rebuild from 2']);
+  // Clients that reconnect after a start may use up the descriptors for a while.
+  expect(await check({ failures: 2 })).toEqual(['rebuild from 2']);
 
   writeFileSync(snapshot, Buffer.from(whole).fill(1, 500, 501));
   expect([await check(), storage.firstSlot]).toEqual([['log/0000000000000001.log', 'renew'], 1]);

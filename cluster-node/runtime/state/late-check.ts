@@ -13,17 +13,15 @@ export interface LateCheckParts {
   readonly snapshots: Pick<Snapshots, 'renew'>;
   readonly eventLog: Pick<EventLog, 'onDamages'>;
   readonly logger: Pick<Logger, 'error'>;
+  /** Awaited before each attempt to read the snapshot. */
+  readonly pause: () => Promise<void>;
   readonly onStateDiverged: (reason: string, trustedUpTo: Slot) => void;
 }
 
 /** `snapshotSlot`: the snapshot that the state was built from. Throws LogClosedError, or the system's error. */
 export async function checkLate(snapshotSlot: Slot, parts: LateCheckParts): Promise<void> {
-  const { storage, store, snapshots, eventLog, logger } = parts;
-  const snapshot = await store.checkAgain(snapshotSlot).catch((error: unknown) => {
-    // Later snapshots may have replaced it.
-    if (isMissing(error) || isOutOfDescriptors(error)) return null;
-    throw error;
-  });
+  const { storage, snapshots, eventLog, logger } = parts;
+  const snapshot = await checkSnapshot(snapshotSlot, parts);
   if (snapshot instanceof SnapshotDigestError) return parts.onStateDiverged(snapshot.message, snapshotSlot - 1);
   await storage.sealed.run();
   const { damages } = storage.sealed;
@@ -35,5 +33,18 @@ export async function checkLate(snapshotSlot: Slot, parts: LateCheckParts): Prom
     // These segments can no longer stand in for the snapshot, so a second snapshot takes their place.
     snapshots.renew();
     if (snapshot !== null) await storage.trimBelow(snapshotSlot, 0);
+  }
+}
+
+/** null: later snapshots have replaced it. */
+async function checkSnapshot(slot: Slot, { store, pause }: LateCheckParts) {
+  for (;;) {
+    await pause();
+    try {
+      return await store.checkAgain(slot);
+    } catch (error) {
+      if (isMissing(error)) return null;
+      if (!isOutOfDescriptors(error)) throw error;
+    }
   }
 }
