@@ -2,8 +2,8 @@
  * Memory for the records of versions.ts. Records are appended to slabs, and a slab is freed with its last record. A
  * reference is a number that encodes the slab and the offset in it.
  *
- * A small store has small slabs. Beyond that, slabs are so large that the system gets a freed one back, which the C
- * library does not grant for small blocks. Only the filled part of a large slab takes memory, and only that is counted.
+ * A small store has small slabs. A larger one has large slabs, because the C library returns only large blocks to the
+ * system. Only the filled part of a large slab takes memory, and only that is counted.
  */
 import { MAPPED_BYTES } from '../storage/sizes.ts';
 

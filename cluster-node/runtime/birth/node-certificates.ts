@@ -1,5 +1,5 @@
 /**
- * The certificates that a node uses now. It reads their files once a second and takes a changed set as soon as it is
+ * The certificates that a node uses now. It checks their files once a second and takes a changed set as soon as it is
  * usable, so replacing certificates needs no restart and no quorum.
  */
 import { createHash, createPrivateKey, X509Certificate } from 'node:crypto';
