@@ -12,7 +12,8 @@ const quiet: ServingReport = { probes: [], servedMsAgo: 0, refusal: null, refuse
 
 type Node =
   | Absence
-  | (Partial<NodeReport> & Partial<Pick<NodeEvidence, 'isDiskHanging' | 'slowSyncMs' | 'hasStoodStill'>>);
+  | (Partial<NodeReport> &
+      Partial<Pick<NodeEvidence, 'isDiskHanging' | 'slowSyncMs' | 'hasStoodStill' | 'isHostBusy'>>);
 
 /** The first node leads, and each hears those that report. */
 function verdictOn(given: readonly Node[], also: Partial<Evidence> = {}) {
