@@ -66,4 +66,8 @@ test('the newest snapshot that falls due during another is written next, and an 
     );
     expect(await store.checkAgain(4096)).toBeInstanceOf(Error);
   }
+
+  snapshots.renew();
+  await takeAt(5120);
+  expect(done.at(-1), 'nothing is trimmed for the damaged one').toBe('took 5120');
 });

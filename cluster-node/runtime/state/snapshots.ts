@@ -156,6 +156,8 @@ export class Snapshots {
   /** Has `retry` write a snapshot, as soon as there is a slot after the newest one. */
   renew(): void {
     this.#retryAtMs = 0;
+    // The newest one may be damaged, and then an older one needs the log.
+    this.#trimSlot = 0;
   }
 
   /**
