@@ -253,6 +253,7 @@ export class PaxosCore {
   #onLink(member: MemberSlot, up: boolean): void {
     const peer = this.#peers.get(member);
     if (peer !== undefined && !up) this.#election.onLinkDown(peer);
+    this.#pulse.wake();
   }
 
   #onSnapshotInstalled({ slot, configuration, restFrom }: Extract<Input, { kind: 'snapshotInstalled' }>): void {

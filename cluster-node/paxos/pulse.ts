@@ -62,6 +62,12 @@ export class Pulse {
     return isRound;
   }
 
+  /** A peer whose connection broke waits only for one or two heartbeats at the full rate. */
+  wake(): void {
+    this.#quietRounds = 0;
+    this.#parts.peers.roundMs = this.#parts.options.heartbeatMs;
+  }
+
   #wasQuiet(): boolean {
     const { peers, log } = this.#parts;
     const { atMs, acceptedUpTo } = this.#round;

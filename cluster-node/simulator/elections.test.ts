@@ -88,6 +88,9 @@ it('sends half as many heartbeats while nothing is written or lost', () => {
   leader().call(1, true);
   expect(messagesInASecond()).toBeGreaterThan(200);
   pass(4000);
+  leader().hintLink((leader().member % 3) + 1, true);
+  expect(messagesInASecond(), 'after a new connection').toBeGreaterThan(150);
+  pass(4000);
   expect(messagesInASecond(10)).toBeGreaterThan(150);
 });
 
