@@ -31,16 +31,18 @@ export function Verdict({
 
 export function TextTable({ head, rows }: { head: readonly string[]; rows: readonly string[][] }) {
   const columns = Object.fromEntries(head.map((title, at) => [title, (row: string[]) => row[at] ?? '']));
-  return <Table className="text-xs" rows={rows} columns={columns} />;
+  return <Table className="text-xs text-balance" rows={rows} columns={columns} />;
 }
 
 export function Expectations({ expectations }: { expectations: readonly Expectation[] }) {
   const toneOf = ({ holds }: Expectation) => holds === false && 'text-bad';
-  return <Table className="text-xs" rows={expectations} columns={expectationColumns} rowClass={toneOf} />;
+  return <Table className="text-xs text-balance" rows={expectations} columns={expectationColumns} rowClass={toneOf} />;
 }
 
 export function Steps({ steps }: Pick<DrillOutcome, 'steps'>) {
-  return <Table className="text-xs" rows={steps} columns={stepColumns} classes={{ at: 'whitespace-nowrap' }} />;
+  return (
+    <Table className="text-xs text-balance" rows={steps} columns={stepColumns} classes={{ at: 'whitespace-nowrap' }} />
+  );
 }
 
 /** The engine draws it, so the console and the saved report show the same picture. */
