@@ -80,7 +80,7 @@ interface Props<Order, Shown, Result> extends Terms {
   readonly run: (order: Order, agreed: Agreed<Shown>) => Promise<Result>;
   /** Shown while `run` is under way. */
   readonly progress?: ReactNode;
-  /** For a run that this window drives, so that it cannot go on without the dialog. */
+  /** For a run that this window drives, so that it cannot go on without the dialog. Only `progress` is shown. */
   readonly onStop?: () => void;
   /** Shown below a failure of the preview or the run. */
   readonly renderWayOut?: (failure: Failure, startOver: () => void) => ReactNode;
@@ -233,16 +233,16 @@ export function ChangeDialog<Order, Result, Shown = undefined>(props: Props<Orde
             {props.children}
           </form>
         ) : (
-          !hasLeftForm && props.children
+          !hasLeftForm && !stop && props.children
         )}
         {asked.isBusy && (
           <Busy className="justify-center py-8">{preview?.busy ?? 'Checking. Nothing is changed…'}</Busy>
         )}
         <FailureNote failure={asked.error} />
         {failure && props.renderWayOut?.(failureOf(failure), startOver)}
-        {shown !== undefined && preview?.render(shown)}
+        {shown !== undefined && !stop && preview?.render(shown)}
         {isPending && props.progress}
-        {terms.asksWhy && isPossible && <WhyField {...why} />}
+        {terms.asksWhy && isPossible && !stop && <WhyField {...why} />}
       </div>
     </Dialog>
   );
