@@ -184,6 +184,7 @@ export function ChangeDialog<Order, Result, Shown = undefined>(props: Props<Orde
   }
 
   const failure = sending.error ?? asked.error;
+  const wayOut = failure && props.renderWayOut?.(failureOf(failure), startOver);
   const stop = isPending ? onStop : undefined;
   const mayAskAgain = preview?.follows !== 'cluster' && (hasLeftForm || asked.error !== null || isRefused(shown));
   const main: DialogButton = isFormOnly
@@ -221,6 +222,7 @@ export function ChangeDialog<Order, Result, Shown = undefined>(props: Props<Orde
     >
       <div className={column}>
         <FailureNote failure={sending.error} />
+        {sending.error !== null && wayOut}
         {props.runsOnEnter ? (
           <form
             id={formId}
@@ -239,7 +241,7 @@ export function ChangeDialog<Order, Result, Shown = undefined>(props: Props<Orde
           <Busy className="justify-center py-8">{preview?.busy ?? 'Checking. Nothing is changed…'}</Busy>
         )}
         <FailureNote failure={asked.error} />
-        {failure && props.renderWayOut?.(failureOf(failure), startOver)}
+        {sending.error === null && wayOut}
         {shown !== undefined && !stop && preview?.render(shown)}
         {isPending && props.progress}
         {terms.asksWhy && isPossible && !stop && <WhyField {...why} />}
