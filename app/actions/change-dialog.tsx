@@ -199,7 +199,8 @@ export function ChangeDialog<Order, Result, Shown = undefined>(props: Props<Orde
         look: terms.look ?? 'primary',
         disabled: !mayRun || order === null,
         testId: props.testId ?? 'work-run',
-        ...(props.runsOnEnter ? { type: 'submit', form: formId } : { onClick: run }),
+        // The second click of a double click was meant for the button that stood here before.
+        ...(props.runsOnEnter ? { type: 'submit', form: formId } : { onClick: ({ detail }) => detail < 2 && run() }),
       };
   return (
     <Dialog
