@@ -215,7 +215,7 @@ const backupEntries = z.strictObject({
     .optional()
     .describe('A file with the session token of a temporary login.'),
   's3-region': s3StoreSchema.shape.region.unwrap().optional().describe('Default: from the address or the server.'),
-  's3-ca': authoritiesSchema.min(1).optional().describe("The endpoint's certificate authority: a path, or PEM."),
+  's3-ca': authoritiesSchema.min(1).optional().describe("The endpoint's CA: a path, or PEM."),
 });
 
 export const clusterFileSchema = z

@@ -3,7 +3,7 @@ import type { StoreLack } from '../../../cluster-node/contract/backup-jobs.ts';
 import type { Remedy } from '../../contract/remedies.ts';
 
 const ways: Readonly<Record<StoreLack, readonly [Remedy['kind'], string]>> = {
-  ca: ['giveS3Ca', "Give the certificate authority of S3's endpoint, then try again."],
+  ca: ['giveS3Ca', "Give the CA of S3's endpoint, then try again."],
   login: ['giveS3Login', 'Give a valid login for S3, then try again. A temporary one needs its session token.'],
   route: ['setProxy', 'Check the address of S3. If the hosts reach it only through a proxy, set that for the cluster.'],
   proxy: ['setProxy', "Check the cluster's proxy, its login and its exceptions, then try again."],

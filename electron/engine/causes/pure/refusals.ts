@@ -59,7 +59,7 @@ export function turnedAway(facts: IndexedFacts, refusal: Refusal): Found[] {
         remark: refusal.why,
         harm: isEveryone
           ? { text: 'No client was served', weight: weights.allClients }
-          : { text: `Some ${isCall ? 'calls' : 'connections'} failed`, weight: weights.oneClient },
+          : { text: `Some ${isCall ? 'requests' : 'connections'} failed`, weight: weights.oneClient },
         evidence: facts.nodes.flatMap((node) => {
           const own = total(during(node.samples, episode), countIn);
           const series = nodeSeries([node], isCall ? 'failedCallsPerSecond' : 'refusedHandshakesPerSecond');

@@ -96,7 +96,7 @@ export function believedAuthorities(found: readonly FoundOnHost[], input: Belief
     nextStep:
       byHost.length === 0
         ? 'Select hosts that carry nodes of the cluster.'
-        : 'Give the fingerprint of its certificate authority. The other console shows it when it exports keys.',
+        : 'Give the fingerprint of its CA. The other console shows it when it exports keys.',
   });
 }
 

@@ -92,7 +92,7 @@ export const captureHosts = onAllHosts('none', {
 });
 
 export const ensureAuthority = onAllHosts('none', {
-  title: 'Create the certificate authority if there is none',
+  title: 'Create the CA if there is none',
   run: ({ parts, cluster }) => parts.keysOf(cluster.clusterId).ensure(),
 });
 

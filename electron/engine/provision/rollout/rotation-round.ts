@@ -58,10 +58,10 @@ interface Course extends Progress {
 type HostPhase = Exclude<RotationPhase, 'settle'>;
 
 const stages: Readonly<Record<HostPhase, string>> = {
-  trustBoth: 'Trust both authorities',
-  handOut: 'Trust both authorities',
+  trustBoth: 'Trust both CAs',
+  handOut: 'Trust both CAs',
   renew: 'New certificates',
-  forgetOld: 'Trust the new authority only',
+  forgetOld: 'Trust the new CA only',
 };
 
 /** Runs only inside `rotation`, which has judged conflicts and unfinished orders. */

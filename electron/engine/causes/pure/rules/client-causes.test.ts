@@ -100,7 +100,7 @@ test('a request that is refused again and again among served ones, but not one t
   suffer([2], { overloadedCalls: 7 });
   called({ overloaded: 70 });
   expect(named()).toEqual(['requestRefused']);
-  expect(sentence()).toMatch(/^Some calls failed .*refused 70 times with KV\/Range under "\/registry\/pods\/"/);
+  expect(sentence()).toMatch(/^Some requests failed .*refused 70 times with KV\/Range under "\/registry\/pods\/"/);
 });
 
 test('rejected calls count only if one client repeats them for some time', () => {
