@@ -105,7 +105,7 @@ it('changes members', () => {
 
 it.each([
   ['abort: {nodes down: 1}', 'more than 1 of the nodes did not answer'],
-  ['abort: {errors: 20 %}', 'more than 20 % of the last 100 calls failed'],
+  ['abort: {errors: 20 %}', 'more than 20 % of the last 100 requests failed'],
   ['abort: {leader changes: 0}', 'leader changes exceeded 0'],
   ['abort: {write gap: 2 s}', 'nothing was written for 2 s'],
   ['budget: 3 s', 'the steps took longer than the budget of 3 s'],

@@ -101,7 +101,7 @@ it.each([
   [withRoot, faultFields('slowClients', {}), 'inside the node'],
   [whole, { kind: 'resetClients' }, 'inside the node'],
   [withRoot, { kind: 'cutClients', clients: ['DB9'] }, 'db9 is known as 192.0.2.9 and fd00::9.'],
-  [withRoot, { kind: 'cutClients', clients: ['lab8'] }, 'usually call from 127.0.0.1'],
+  [withRoot, { kind: 'cutClients', clients: ['lab8'] }, 'usually connect from 127.0.0.1'],
 ])('says where a fault of clients acts (%#)', (observed, fields, words) => {
   expect(told(observed, fields).warnings.join()).toContain(words);
 });

@@ -69,7 +69,10 @@ it('does not blame the cluster for a console that is too slow for the rate, and 
   const pause = vi.fn(() => nextTurn());
   const parts = { prefix: '', log, pause, clientAt: () => ({ get: call, put: call }), isStopped: () => false };
   const shortfall = await makeLoad({ rate: 4000, valueBytes: 1, lastsMs: 10_000 }, parts);
-  expect(shortfall).toMatchObject({ verdict: 'unknown', message: expect.stringMatching(/only 10\d\d of 4000 calls/) });
+  expect(shortfall).toMatchObject({
+    verdict: 'unknown',
+    message: expect.stringMatching(/only 10\d\d of 4000 requests/),
+  });
   expect(log.figures().errors).toBe(0);
   expect(pause.mock.calls.length).toBeGreaterThanOrEqual(100);
 });
