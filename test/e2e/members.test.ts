@@ -114,7 +114,7 @@ describe.skipIf(!runs)('hosts that ask, members that change', { timeout: 120_000
     await page.getByLabel('Host for the new node').selectOption({ label: `db-4, ${consoles.lab.hosts[3]?.address}` });
     await here.at('members-show').click();
     await here.shown(here.at('members-preview'), /after\s+4\s+3\s+4\s+1 tolerated/);
-    expect(await here.at('members-preview').innerText()).toMatch(/4 voters tolerate no more failures than 3 do/);
+    expect(await here.at('members-preview').innerText()).toMatch(/4 voters tolerate no more failures than 3;/);
     expect(await here.axeFinds()).toEqual([]);
     await here.at('members-run').click();
     await here.succeeds(here.dialog);

@@ -50,7 +50,7 @@ export const clusterCommands = [
     },
   }),
   command('cluster disarm <cluster>', {
-    about: "end the alarms that clients activated; other alarms end with their cause",
+    about: 'end the alarms that clients activated; other alarms end with their cause',
     async run(given, client) {
       const { clusterId } = await observedCluster(client, given.cluster);
       printOutcome(given, await act(client, { kind: 'alarmsDisarm', clusterId }, given));

@@ -39,8 +39,8 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
 }
 
 function overloadIn(findings: readonly Finding[], status: ClusterStatus): Pick<ClusterView['health'], 'overload'> {
-  const nodeIds = findings.flatMap(({ condition, node }) => (condition === 'hostBusy' && node?.nodeId) || []);
-  const members = status.members.filter(({ nodeId }) => nodeIds.includes(nodeId));
+  const nodeIds = new Set(findings.map(({ condition, node }) => condition === 'hostBusy' && node?.nodeId));
+  const members = status.members.filter(({ nodeId }) => nodeIds.has(nodeId));
   const hostIds = [...new Set(members.map(({ hostId }) => hostId))];
   if (hostIds.length === 0) return {};
   const names = listed(hostIds.map((hostId) => status.hosts.get(hostId)?.name ?? hostId));

@@ -195,7 +195,7 @@ function warningsOf(input: Situation, quorums: readonly QuorumAt[]): string[] {
       `Afterwards ${after.tolerates === 0 ? 'no failure is' : after.tolerates === 1 ? '1 failure is' : `${after.tolerates} failures are`} tolerated.`,
     );
   if (after && after.voters % 2 === 0 && change.kind !== 'move')
-    warnings.push(`${after.voters} voters tolerate no more failures than ${after.voters - 1} do; use an odd number.`);
+    warnings.push(`${after.voters} voters tolerate no more failures than ${after.voters - 1}; use an odd number.`);
   if (member?.former?.isRival)
     warnings.push(
       `${member.name} belongs to a second cluster, which another console has recovered. Its writes would be deleted.`,

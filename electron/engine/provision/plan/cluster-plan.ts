@@ -161,7 +161,7 @@ function warningsOf(input: ClusterPlanInput): Advice[] {
   if (size < 3)
     warnings.push(`With ${size === 1 ? 'one node' : 'two nodes'} the cluster tolerates no failure; use three or more.`);
   else if (size % 2 === 0)
-    warnings.push(`${size} nodes tolerate no more failures than ${size - 1} do; use an odd number.`);
+    warnings.push(`${size} nodes tolerate no more failures than ${size - 1}; use an odd number.`);
   for (const hosts of sharingMachineId(input.hosts).map((same) => same.map(({ view }) => view.name)))
     warnings.push(
       advice(
