@@ -2,7 +2,7 @@
 interface Desktop {
   /** Restores the window and brings it to the front. A page cannot do that by itself. */
   showWindow(): void;
-  /** Gives the menu bar and the window's frame the page's theme. */
+  /** Gives menus and the window's frame the page's theme, where the system allows it. */
   setTheme(theme: 'system' | 'light' | 'dark'): void;
 }
 

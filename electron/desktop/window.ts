@@ -28,6 +28,8 @@ export function createWindow(options: WindowOptions): BrowserWindow {
     minHeight: 560,
     show: false,
     title: 'Synod',
+    // On Linux it has the desktop's colours whatever the page's theme is. Alt shows it.
+    autoHideMenuBar: true,
     icon: options.icon,
     backgroundColor: nativeTheme.shouldUseDarkColors ? '#0d1014' : '#f5f6f8',
     webPreferences: {

@@ -61,7 +61,10 @@ describe.skipIf(obstacle !== '')('a person at the desktop application', { timeou
     await expect.poll(() => page.url(), PATIENCE).not.toContain('settings');
   });
 
-  it("gives the menu bar the page's theme", async () => {
+  it("hides the menu bar, and tells the system the page's theme", async () => {
+    expect(
+      await running.app.evaluate(({ BrowserWindow }) => BrowserWindow.getAllWindows()[0]?.isMenuBarAutoHide()),
+    ).toBe(true);
     for (const theme of ['light', 'dark', 'system']) {
       await page.getByRole('button', { name: `Change to ${theme}` }).click();
       await expect.poll(() => running.app.evaluate(({ nativeTheme }) => nativeTheme.themeSource), PATIENCE).toBe(theme);
