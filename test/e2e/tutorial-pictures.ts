@@ -1,10 +1,11 @@
-/** `npm run screenshots:tutorial`: goes through the tutorial on three hosts of the lab, and takes its pictures. Needs root. */
+/** `npm run screenshots:tutorial`: goes through the tutorial on three hosts of the lab, and takes its pictures and the README's. Needs root. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root, startSynod } from '../demo/synod.ts';
 import { startLab } from '../lab/lab.ts';
 import { launchBrowser, openConsole, openTab } from './browser.ts';
+import { startWrites, type Writes } from './writes.ts';
 
 const stateDir = mkdtempSync(join(tmpdir(), 'sy-tutorial-'));
 process.env['SYNOD_STATE'] = stateDir;
@@ -17,6 +18,7 @@ async function synod(...words: string[]): Promise<void> {
 await using lab = await startLab({ hosts: 3 });
 await using browser = await launchBrowser();
 const server = startSynod(['serve', '--json']);
+let writes: Writes | undefined;
 try {
   const url = String((await server.firstObject)['url']);
   for (const [at, { address, keyPath, fingerprints }] of lab.hosts.entries()) {
@@ -26,28 +28,38 @@ try {
   const { page } = await openConsole(browser, url, { colorScheme: 'light', width: 1280, height: 860 });
   page.setDefaultTimeout(120_000);
   const picture = (name: string) =>
-    page.screenshot({ path: join(root, `docs/screenshots/tutorial-${name}.png`), animations: 'disabled' });
+    page.screenshot({ path: join(root, `docs/screenshots/${name}.png`), animations: 'disabled' });
   const dialog = page.getByRole('dialog');
 
   await page.getByRole('button', { name: 'Check hosts' }).click();
   for (const box of await dialog.getByRole('checkbox').all()) await box.check();
   await dialog.getByRole('button', { name: /^Check/ }).click();
   await dialog.getByTestId('check-verdict').waitFor();
-  await picture('check');
+  await picture('tutorial-check');
   await page.keyboard.press('Escape');
 
   await synod('cluster', 'create', 'orders', '--hosts', 'db1,db2,db3');
   await page.getByTestId('cluster-card').click();
+  const access: unknown = await startSynod(['cluster', 'access', 'orders', '--json']).firstObject;
+  writes = startWrites(access as Parameters<typeof startWrites>[0]);
   // Some history, so that the charts have something to show.
   await page.waitForTimeout(30_000);
-  await picture('overview');
+  await picture('tutorial-overview');
 
   await synod('drill', 'run', 'leader-alone');
   await openTab(page, 'Drills');
   await page.getByTestId('drill-reports').getByRole('button').first().click();
   await dialog.getByTestId('drill-verdict').waitFor();
-  await picture('drill');
+  await picture('tutorial-drill');
+  await page.keyboard.press('Escape');
+
+  await page.emulateMedia({ colorScheme: 'dark' });
+  await openTab(page, 'Overview');
+  await synod('fault', 'inject', 'partition', 'leader', '--ttl', '90');
+  await page.waitForTimeout(25_000);
+  await picture('desktop');
 } finally {
+  await writes?.stop();
   server.process.kill('SIGINT');
   await server.exited;
   rmSync(stateDir, { recursive: true });
