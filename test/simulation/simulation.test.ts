@@ -31,7 +31,7 @@ const BEGINS_AT: ReadonlyMap<string, number> = new Map([
   ['leaves the leases out of a snapshot', 68],
   ['writes again for a retried request', 47],
   ['leaves the sessions out of a snapshot', 90],
-  ['forgets its promise when the log is trimmed', 685],
+  ['forgets its promise when the log is trimmed', 407],
 ]);
 /** These controls break liveness only: the cluster does not recover in time. */
 const ONLY_SLOW: ReadonlySet<string> = new Set(['never tells a follower to stop']);
