@@ -41,7 +41,7 @@ export interface Control extends MachineRules {
   /** What is put on disk for a snapshot. */
   snapshot(snapshot: Snapshot, first: Configuration): Snapshot;
   /** How far the log is trimmed once a newer snapshot than the one of slot `before` is durable. */
-  trimSlot(before: Slot, appliedUpTo: Slot): Slot;
+  trimsUpTo(before: Slot, appliedUpTo: Slot): Slot;
   persists(record: DurableRecord): boolean;
   /** `firstSlot`: where the log begins. */
   recovered(state: RecoveredState, firstSlot: Slot): RecoveredState;
@@ -64,7 +64,7 @@ export const CORRECT: Control = {
   countsByEarlierConfiguration: false,
   amnesiacsVote: false,
   snapshot: (snapshot) => snapshot,
-  trimSlot: (before) => before,
+  trimsUpTo: (before) => before,
   persists: () => true,
   recovered: (state) => state,
 };
@@ -146,7 +146,7 @@ export const CONTROLS = {
   'leaves the configuration out of a snapshot': runtime({
     snapshot: (snapshot, configuration) => ({ ...snapshot, configuration }),
   }),
-  'trims the log above the snapshot': runtime({ trimSlot: (_, appliedUpTo) => appliedUpTo }),
+  'trims the log above the snapshot': runtime({ trimsUpTo: (_, appliedUpTo) => appliedUpTo }),
   'forgets its promise when the log is trimmed': runtime({
     recovered: (state, firstSlot) =>
       firstSlot === 1 ? state : { ...state, promised: Math.max(0, ...state.accepted.map(({ ballot }) => ballot)) },

@@ -201,7 +201,7 @@ export class Replica {
       this.snapshots.add(world.control.snapshot(snapshot, world.firstConfiguration));
       world.checker.onSnapshot(member, snapshot.slot);
       world.count('snapshot');
-      if (before > 0) disk().trim(world.control.trimSlot(before, this.machine.appliedUpTo));
+      if (before > 0) disk().trim(world.control.trimsUpTo(before, this.machine.appliedUpTo));
     });
   }
 
