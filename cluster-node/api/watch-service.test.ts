@@ -41,7 +41,7 @@ function randomRange(random: Random): KeyRange {
 
 class Model {
   readonly log: Uint8Array[] = [];
-  /** By revision, each by ascending key. */
+  /** The events of each revision, sorted by key. */
   readonly events: (Event & { kv: KeyValue })[][] = [[], []];
   readonly compactions: number[] = [0];
   readonly #pairs = new Map<Buffer, KeyValue>();

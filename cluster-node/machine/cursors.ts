@@ -12,7 +12,7 @@ export interface Cursor<Member extends TextRange> {
 }
 
 export class Cursors<Member extends TextRange> {
-  /** By ascending revision. Invariant: none is empty, and no two have the same revision. */
+  /** Sorted by revision. Invariant: none is empty, and no two have the same revision. */
   readonly #ascending: Cursor<Member>[] = [];
   /** The one that has waited longest comes first. */
   readonly #queue = new Set<Cursor<Member>>();

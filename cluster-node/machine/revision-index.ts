@@ -28,7 +28,7 @@ export class RevisionIndex {
   sorted = 0;
   readonly #versions: Versions;
   readonly #pages = new Map<number, Page>();
-  /** By revision, where the last search ended. The sweeper goes by ascending key, and so does a large deletion. */
+  /** Where the last search in each revision ended. The sweeper goes by ascending key, and so does a large deletion. */
   readonly #lastFound = new Map<number, number>();
 
   constructor(versions: Versions) {

@@ -82,7 +82,7 @@ export async function openSnapshotStore(options: SnapshotStoreOptions): Promise<
   return new SnapshotStore(folder, options);
 }
 
-/** By the files' names alone; 0 if there is none, or the folder cannot be read. */
+/** Reads only the files' names; 0 if there is none, or the folder cannot be read. */
 export async function newestSnapshotSlot(dataDir: string): Promise<Slot> {
   const names = await readdir(join(dataDir, SNAPSHOT_FOLDER)).catch(() => []);
   return Math.max(0, ...names.map((name) => snapshotSlotOf(name) ?? 0));

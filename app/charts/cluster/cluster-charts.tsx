@@ -23,7 +23,7 @@ const bytes = { format: formatBytes, whole: true };
 const time = { unit: 'ms', format: formatMs };
 const share = { unit: 'ratio', saysUnit: true, format: formatPercent, max: 1 };
 
-/** By the name of their lines. */
+/** Keyed by the name of their lines. */
 const charts = {
   calls: { ...count, title: 'Requests', unit: 'per second' },
   errors: { title: 'Errors', unit: 'per second', format: formatRate },

@@ -59,7 +59,7 @@ export class NodeCertificates {
   #texts: Found;
   #revoked: readonly Revoked[];
   #failedLooks = 0;
-  /** Of the files that were last found usable. */
+  /** Identifies the files that were last found usable. */
   #identity: string | null = null;
 
   /** Throws CertificateError. */

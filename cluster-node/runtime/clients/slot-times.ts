@@ -1,4 +1,4 @@
-/** By when slots of the log had been applied, here or at another node. A time may be too late, but never too early. */
+/** When slots of the log were applied, here or at another node. A time may be too late, but never too early. */
 import type { Slot } from '../../contract/ballot.ts';
 
 /** Old marks are thinned out, which makes a slot look younger by at most this share of its age. */

@@ -6,7 +6,7 @@ it('believes that a host has no nodes only after some samples, and while they ar
   const observations = new Observations();
   const nodes: ReceivedSample['sample']['nodes'] = [];
   const foundAt = (atUnixMs: number) => {
-    observations.take({ hostId: 'h', atUnixMs, sample: { nodes } } as ReceivedSample);
+    observations.take({ hostId: 'h', atUnixMs, sample: { nodes, host: { pressure: {} } } } as ReceivedSample);
     return observations.nodesFoundOn('h', atUnixMs);
   };
   expect([1000, 2000, 4000].map(foundAt)).toEqual([null, null, []]);

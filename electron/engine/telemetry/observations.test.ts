@@ -11,7 +11,11 @@ const sample: NodeSample = { ...example.sample, pid: service.pid ?? 0, decidedUp
 const glance = nodeGlanceSchema.parse({ ...sample, decidedUpTo: 20 });
 
 function take(observations: Observations, atUnixMs: number, node: NodeSample): void {
-  const whole = { capturedAtUnixMs: atUnixMs, nodes: [{ service, node, hostFaults: [] }] } as unknown as Sample;
+  const whole = {
+    host: { pressure: {} },
+    capturedAtUnixMs: atUnixMs,
+    nodes: [{ service, node, hostFaults: [] }],
+  } as unknown as Sample;
   observations.take({ hostId: 'h', sample: whole, atUnixMs, clockOffsetMs: 0, clockDoubtMs: 0 });
 }
 

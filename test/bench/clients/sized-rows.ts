@@ -108,7 +108,7 @@ async function killAtRest({ bench, size }: Round, nodes: readonly BenchNode[]): 
   await Promise.all(nodes.map((node) => node.kill()));
 }
 
-/** Of each cluster's largest node. */
+/** Measures each cluster's largest node. */
 async function calmResidentMib({ clusters }: Bench): Promise<number[]> {
   await sleep(CALM_MS);
   const pids = await Promise.all(clusters.map(({ nodes }) => Promise.all(nodes.map((node) => node.pid()))));

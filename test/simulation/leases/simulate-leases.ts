@@ -45,7 +45,7 @@ function play(world: SeededWorld): void {
   const killRatio = random.pick([0, 0.5, 1]);
   const nodes = world.firstConfiguration.members.map(({ memberSlot }) => new SeededNode(world, memberSlot));
   for (const node of nodes) node.start();
-  /** By the slot of the renewal. */
+  /** Keyed by the slot of the renewal. */
   const usedMs = new Map<number, number>();
   let termLeftMs = 500;
   while (world.nowMs < STORY_MS) {
