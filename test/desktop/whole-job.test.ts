@@ -112,7 +112,10 @@ describe.skipIf(obstacle !== '')('the whole job in the desktop application', { t
     const next = lock();
     await page.getByRole('button', { name: 'Locks and elections' }).click();
     await page.getByRole('option', { name: 'migrate' }).click();
-    await shown(here.at('lock-detail'), new RegExp(`Holder\\s+lease ${holder}[^]*Next\\s+lease`));
+    await shown(
+      here.at('lock-detail'),
+      new RegExp(`Holder\\s+operator at \\S+\\s+lease ${holder}[^]*Next\\s+operator at \\S+\\s+lease`),
+    );
     await page.getByRole('button', { name: `Revoke lease ${holder}` }).click();
     await shown(dialog(), /The lock migrate goes to lease/);
     const preview = await dialog().innerText();
