@@ -79,7 +79,7 @@ export function testBackup({ store, operations, nodes }: LiveContext, clusterId:
         const { note } = answer;
         const where = duties?.backups?.store;
         const sent = where === undefined ? '' : `, sent to ${locationOf(where)}`;
-        outcome = `${note.name} was taken by ${note.nodeName} up to revision ${note.revision}${sent} and read back: ${formatBytes(note.fileBytes)}.`;
+        outcome = `${note.name} was taken by ${note.nodeName} up to revision ${note.revision}${sent} and read back: ${formatBytes(note.snapshotBytes)}.`;
         if (answer.isOnOwnDisk && where?.kind === 'folder')
           outcome += ` Warning: ${sayOwnDisk(where.path, host ?? note.nodeName)} ${MOUNT_IT}`;
         if (answer.warning !== undefined) outcome += ` Warning: ${answer.warning}`;

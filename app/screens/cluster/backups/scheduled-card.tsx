@@ -63,7 +63,7 @@ export function ScheduledCard({ cluster }: { cluster: ClusterView }) {
       <div className="flex items-center gap-2">
         <p className="min-w-0 flex-1 text-dim [overflow-wrap:anywhere]">
           {isOn ? `In effect: ${describeInEffect(backups)}.` : 'They are off.'}
-          {isOn && found?.backups.length === 0 && ' None was found yet.'}
+          {isOn && found?.backups.length === 0 && ' No backup was found yet.'}
         </p>
         <Button
           needsEngine
@@ -175,7 +175,7 @@ function StoreDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () =
       onClose={onClose}
       size="lg"
       title={`Scheduled backups of ${cluster.name}`}
-      description="The running nodes take this over without a restart. Test the backups afterwards."
+      description="This takes effect without a restart. Test the backups afterwards."
       verb="Save"
       mayRun={keep !== null && recipients !== null && store?.success !== false}
       asksWhy
@@ -191,7 +191,7 @@ function StoreDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () =
     >
       <TextField
         label="Keep"
-        hint={`The newest three, and one for each of so many ${KEEP_FORMS}.`}
+        hint="How many hourly, daily and weekly backups to keep, such as 24h,7d,4w. The newest three are kept too."
         problem={keep === null ? `give ${KEEP_FORMS}` : null}
         value={ages}
         onChange={(event) => setAges(event.target.value)}

@@ -26,7 +26,7 @@ export function AlertChangeDialog(
   return (
     <ChangeDialog
       {...dialog}
-      description="The nodes follow without a restart."
+      description="This takes effect without a restart."
       asksWhy
       order={change}
       run={(order, { why }) => calls.alerts.change.call({ clusterId: cluster.clusterId, changes: [order], why })}

@@ -130,7 +130,7 @@ function ReceiverRow(props: { clusterId: string; receiver: AlertsView['receivers
         <output className="block text-xs">
           {results.filter(isNews).map(({ node, failure }) => (
             <span key={node} className={failure === null ? 'block text-ok' : 'block text-bad'}>
-              The test from {node} {failure === null ? 'was taken' : `failed: ${failure}`}.
+              The test from {node} {failure === null ? 'was accepted' : `failed: ${failure}`}.
             </span>
           ))}
         </output>

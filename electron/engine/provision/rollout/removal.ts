@@ -189,7 +189,7 @@ export async function prove(parts: ClusterContext, { wish, looked }: HostApply):
   const since = new Date(proof.takenAtUnixMs).toISOString();
   const { name } = wish.host;
   return proof.differences.length === 0
-    ? `${name} equals what it was at ${since} (${proof.compared} files, users, units and rules compared).`
+    ? `${name} equals what it was at ${since} (files, users, units and rules: ${proof.compared} compared).`
     : `${name} differs from what it was at ${since} in ${proof.differences.length} of ${proof.compared}: ${proof.differences.slice(0, 5).join(', ')}.`;
 }
 
