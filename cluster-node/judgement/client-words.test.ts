@@ -19,6 +19,12 @@ it('names the nodes, and who has seen it', () => {
   );
 });
 
+it('does not say that late writes are never stored', () => {
+  expect(clientReason({ ...finding('stalled'), memberSlots: [2] }, nameOf)).toBe(
+    'The leader node-2 has proposed writes, but no quorum stores them in time.',
+  );
+});
+
 it('leads to the runbook of the cause, or to the general one', () => {
   const runbooks = [finding('expired'), finding('putsRefused'), finding('dropped')].map(runbookFor);
   expect(runbooks).toEqual(['certificates-expired', 'quota-reached', 'clients-not-served']);

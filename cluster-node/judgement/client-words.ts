@@ -67,7 +67,7 @@ const words: Readonly<Record<ClientFinding['kind'], Words>> = {
   },
   stalled: {
     headlines: ['Writes are waiting: nothing is committed.', 'Writes are waiting: nothing is committed.'],
-    reason: (at) => `The leader ${at} has proposed writes, but no quorum stores them`,
+    reason: (at) => `The leader ${at} has proposed writes, but no quorum stores them in time`,
   },
 };
 
