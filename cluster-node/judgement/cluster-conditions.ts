@@ -66,7 +66,7 @@ export const outages = {
         },
     ),
     says: ['is not committing writes', 'did not commit writes'],
-    headline: 'Writes are not committed',
+    headline: 'Writes are not committed in time',
     advice: () => 'Check the disks of the nodes, and the network between them.',
     runbook: 'no-quorum',
   },

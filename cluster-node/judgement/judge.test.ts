@@ -59,7 +59,7 @@ const third = (node: Node) => [{}, {}, node];
 const examples: Record<ConditionName, [Node[], string, Partial<Evidence>?]> = {
   noQuorum: [[alone, 'unreachable', 'unreachable'], 'bad Writes have stopped: node-2 and node-3 do not answer.'],
   noLeader: [[electing, electing, electing], 'bad Writes are waiting for a leader.'],
-  notCommitting: [[serving({ stalledMs: 3000 }), {}, 'stopped'], 'bad Writes are not committed.'],
+  notCommitting: [[serving({ stalledMs: 3000 }), {}, 'stopped'], 'bad Writes are not committed in time.'],
   putsRefused: [[full, full, full], 'bad Puts are refused: all 3 nodes have reached the quota.'],
   clientsNotServed: [
     [{ ...serving({ writesTimeOutForMs: 6000, wroteMsAgo: 9000 }), slowSyncMs: 2500 }],

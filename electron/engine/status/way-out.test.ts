@@ -73,6 +73,12 @@ describe("Synod's own work", () => {
     expect(kindsOf(view)).toEqual(['continueChange', 'abandonChange']);
   });
 
+  it('comes before starting the node that it was adding', () => {
+    const voter: Change = { sample: { configuration: { configId: 2, voters: [1, 2, 3], learners: [4] } } };
+    const view = viewOf([voter, voter, voter, stopped]);
+    expect([view.diagnoses?.[0]?.kind, view.wayOut?.isOfChange]).toEqual(['stopped', true]);
+  });
+
   it('is named while settings wait, without changing the exit code', () => {
     const view = viewOf([{}], { cluster: { ...cluster, lastApplied: { ...cluster, settings: {} } } });
     expect(view.health).toMatchObject({ level: 'ok', headline: 'Ready for writes; new settings are not applied.' });

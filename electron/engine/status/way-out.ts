@@ -30,7 +30,12 @@ const COMBINATIONS: readonly (readonly Cure[])[] = [
 /** undefined: there is nothing to do. */
 export function wayOutOf(status: ClusterStatus, diagnoses: readonly Diagnosis[]): ClusterView['wayOut'] {
   const change = ownChangeOf(status);
+  // A node that was still joining is for the change to start.
+  const isJoining = (id: string) =>
+    status.members.some(({ nodeId, standing }) => nodeId === id && standing !== 'voter');
+  const isOnlyJoiners = diagnoses.every(({ nodeIds }) => nodeIds.length > 0 && nodeIds.every(isJoining));
   const goesFirst =
+    (change?.state === 'interrupted' && isOnlyJoiners && verdictOf(status).level !== 'bad' && diagnoses.length > 0) ||
     change?.state === 'blocking' ||
     (change?.state === 'running' && (diagnoses.length === 0 || verdictOf(status).level !== 'bad'));
   const repair = goesFirst ? null : firstRepair(status, diagnoses);
