@@ -6,7 +6,7 @@ const line = { series: 'n/fsyncP99Ms', name: 'node-1', colour: 'red', group: 1, 
 
 it.each([
   [{ 'n/fsyncP99Ms': [2], 'n/decidedUpTo': [9] }, '2 ms'],
-  [{ 'n/fsyncP99Ms': [null], 'n/decidedUpTo': [9] }, 'none'],
+  [{ 'n/fsyncP99Ms': [null], 'n/decidedUpTo': [9] }, 'idle'],
   [{ 'n/fsyncP99Ms': [null], 'n/decidedUpTo': [null] }, 'unknown'],
   [{}, 'unknown'],
 ])('says %j as %s', (series, words) => {

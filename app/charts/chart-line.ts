@@ -32,7 +32,7 @@ export function lineLook({ colour, isMinor }: ChartLine) {
 export function figureOf(line: ChartLine, row: Row | undefined, format: (value: number) => string): string {
   const value = figureAt(row, line.series);
   if (value !== null) return format(value);
-  return isIdle(line, row) ? 'none' : 'unknown';
+  return isIdle(line, row) ? 'idle' : 'unknown';
 }
 
 function isIdle(line: ChartLine, row: Row | undefined): boolean {

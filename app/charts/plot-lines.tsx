@@ -40,15 +40,14 @@ function isDimmed(group: number | null, highlighted: number | null): boolean {
 
 const PlotLine = memo(function PlotLine(props: { line: ChartLine; top: number; recording: Recording }) {
   const { line, top, recording } = props;
+  const points = pointsOf(recording, line.series, top);
+  const look = { ...lineLook(line), fill: 'none', strokeLinecap: 'round', vectorEffect: 'non-scaling-stroke' } as const;
+  const dots = dotsOf(points);
   return (
-    <Curve
-      {...lineLook(line)}
-      points={pointsOf(recording, line.series, top)}
-      fill="none"
-      strokeLinejoin="round"
-      strokeLinecap="round"
-      vectorEffect="non-scaling-stroke"
-    />
+    <>
+      <Curve {...look} points={points} strokeLinejoin="round" />
+      {dots !== '' && line.isMinor !== true && <path {...look} d={dots} strokeWidth={4} />}
+    </>
   );
 });
 
@@ -64,6 +63,13 @@ export function pointsOf({ rows, fromUnixMs, toUnixMs }: Recording, series: stri
       y: value === null ? null : tenth((1 - Math.min(1, Math.max(0, value / top))) * HEIGHT),
     };
   });
+}
+
+/** A path of the values that stand between two gaps, as a rare write's sync does. A line would hardly show them. */
+function dotsOf(points: ReturnType<typeof pointsOf>): string {
+  const isGap = (at: number) => (points[at]?.y ?? null) === null;
+  const lone = points.filter((_, at) => !isGap(at) && isGap(at - 1) && isGap(at + 1));
+  return lone.map(({ x, y }) => `M${x},${y}h0`).join('');
 }
 
 /** Rounds, to keep the SVG paths short. */

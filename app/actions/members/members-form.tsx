@@ -83,7 +83,7 @@ export function MembersFormView({ form, cluster }: { form: MembersForm; cluster:
 function optionOf({ hostId, name, address, reachability }: HostView, more: string): { value: string; label: string } {
   return {
     value: hostId,
-    label: `${name}, ${address}${reachability.state === 'reachable' ? '' : ` (${reachability.state})`}${more}`,
+    label: `${name}, ${address}${['reachable', 'unknown'].includes(reachability.state) ? '' : ` (${reachability.state})`}${more}`,
   };
 }
 

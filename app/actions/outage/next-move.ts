@@ -40,7 +40,7 @@ export function nextMoveOf(cluster: ClusterView): NextMove {
     ...marked(always, cluster),
   ];
   const { overload } = health;
-  if (overload && health.level === 'ok' && !wayOut && !change && ways.length === 0) {
+  if (overload && health.level === 'ok' && !wayOut && !change && cluster.unfinished.length === 0 && ways.length === 0) {
     const run = () => goTo({ screen: 'host', hostId: overload.hostIds[0] ?? '', tab: 'overview' });
     const way = {
       label: overload.hostIds.length === 1 ? 'Go to the host' : 'Go to the first host',

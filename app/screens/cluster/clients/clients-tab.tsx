@@ -183,11 +183,9 @@ export function RequestFigures({ cluster, href }: { cluster: ClusterView; href?:
     counting.reduce((sum, { recent }) => sum + count(recent), 0);
   const perSecond = (count: number) => formatCount(Math.ceil((count * 1000) / RECENT_CALLS_MS));
   const failed = recently(({ calls }) => failuresIn(calls));
-  // Nodes cannot count the clients that never reach them, but the probes fail as those do.
-  const isShutOut =
-    recently(({ refusedHandshakes }) => totalOf(refusedHandshakes)) > 0 ||
-    clients?.findings.some(({ seenBy }) => seenBy.length > 0);
-  const errors = failed > 0 ? `${perSecond(failed)} fail` : isShutOut ? 'connections fail' : null;
+  // Clients that cannot connect make no requests. An aborted handshake alone is no finding.
+  const isShutOut = (clients?.findings.length ?? 0) > 0;
+  const errors = failed > 0 ? `${perSecond(failed)} fail` : isShutOut ? 'clients fail' : null;
   const p99s = nodes.flatMap(({ sample }) => sample?.callLatency?.p99Ms ?? []);
   const isKnown = counting.length > 0;
   return (
