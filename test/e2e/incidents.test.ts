@@ -23,7 +23,7 @@ import {
   withSmallRuntime,
 } from '../engine/engine-under-test.ts';
 import { until } from '../fixtures/until.ts';
-import { axeFinds, hasChromium, launchBrowser, openConsole } from './browser.ts';
+import { axeFinds, hasChromium, launchBrowser, openConsole, openTab } from './browser.ts';
 import { ConsoleInBrowser } from './consoles-in-browser.ts';
 
 const runs = isBuilt && hasChromium;
@@ -163,8 +163,8 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     await screen.button('Hour before').click();
     await screen.shown(screen.at('charts'), /was unknown/);
     await screen.button('host-2').click();
-    for (const name of ['Go to host-2', 'Explain this period', `Go to ${cluster.name}`, 'Paxos log', 'Node journal'])
-      await link(name).click();
+    for (const name of ['Go to host-2', 'Explain this period', `Go to ${cluster.name}`]) await link(name).click();
+    for (const name of ['Paxos log', 'Logs']) await openTab(page, name);
     await screen.at('journal-follow').waitFor(PATIENCE);
     await link('Incidents').click();
     await screen.button(/^Logs$/).click();

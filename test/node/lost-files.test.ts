@@ -1,6 +1,7 @@
 /** What other programs do to a running node: they delete its files, and use up its file descriptors. */
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, renameSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
@@ -112,7 +113,13 @@ test('alarms for descriptors and for a snapshot end with their causes, in the sa
   await large;
 
   const obstacle = dataOf(node, 'snapshots', 'writing.tmp');
-  mkdirSync(obstacle);
+  // The large puts may have started a snapshot, which has this name until it is written.
+  await until('the obstacle', () =>
+    mkdir(obstacle).then(
+      () => true,
+      () => false,
+    ),
+  );
   const writer = cluster.write(node, 'k', 32);
   await until('a failed snapshot', () => alarmOf(node, 'snapshotFailed'), 60_000);
   await writer.stop();
