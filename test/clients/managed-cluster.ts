@@ -85,6 +85,8 @@ export async function createManagedCluster(settings: SettingsChange = {}) {
       done(client.restores.run({ clusterId, source: { kind: 'backup', path }, confirmName: NAME, why: null })),
     async loseMajorityAndRecover(): Promise<void> {
       for (const host of MORTAL) await addresses.cutPower(host);
+      // The last samples of the dead nodes still name a leader, and a recovery is refused while any node does.
+      await until('no sign of a leader', async () => (await nodes()).every(({ sample }) => !sample?.believedLeader));
       await done(until('a recovery', () => beginRecovery(client, { clusterId, name: NAME })));
     },
   };

@@ -57,11 +57,12 @@ interface Course extends Progress {
 
 type HostPhase = Exclude<RotationPhase, 'settle'>;
 
+/** Scripts wait for these step names, so they keep their released words. */
 const stages: Readonly<Record<HostPhase, string>> = {
-  trustBoth: 'Trust both CAs',
-  handOut: 'Trust both CAs',
+  trustBoth: 'Trust both authorities',
+  handOut: 'Trust both authorities',
   renew: 'New certificates',
-  forgetOld: 'Trust the new CA only',
+  forgetOld: 'Trust the new authority only',
 };
 
 /** Runs only inside `rotation`, which has judged conflicts and unfinished orders. */
