@@ -1,4 +1,4 @@
-/** Axis properties for recharts. */
+/** Ticks and labels of axes, as recharts takes them. */
 import { getNiceTickValues } from 'recharts';
 import type { Recording } from '../live/recording.ts';
 import { figureAt, type Row } from '../live/rows.ts';

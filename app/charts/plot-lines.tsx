@@ -3,7 +3,7 @@
  * (docs/internals/adr/0020-drawing.md).
  */
 import { memo, useContext } from 'react';
-import { Curve, usePlotArea } from 'recharts';
+import { Curve } from 'recharts';
 import type { Recording } from '../live/recording.ts';
 import { figureAt } from '../live/rows.ts';
 import { useStore } from '../state/store.ts';
@@ -18,7 +18,12 @@ export function PlotLines({ lines, top }: { lines: readonly ChartLine[]; top: nu
   const highlighted = useStore(highlightedGroup);
   // The SVG is stretched to the plot area, so the points do not depend on its size.
   return (
-    <svg {...usePlotArea()} viewBox={`0 0 ${WIDTH} ${HEIGHT}`} preserveAspectRatio="none" overflow="visible">
+    <svg
+      className="absolute size-full"
+      viewBox={`0 0 ${WIDTH} ${HEIGHT}`}
+      preserveAspectRatio="none"
+      overflow="visible"
+    >
       {lines.map((line) => (
         <g key={line.series} opacity={isDimmed(line.group, highlighted) ? 0.14 : 1}>
           {earlier !== null && line.isMinor !== true && (

@@ -1,12 +1,8 @@
 /** The plot of a chart: value axis, grid and lines. */
 import { memo } from 'react';
-import { CartesianGrid, LineChart, YAxis } from 'recharts';
 import { valueAxis } from './axes.ts';
 import type { ChartLine } from './chart-line.ts';
 import { PlotLines } from './plot-lines.tsx';
-
-const margin = { top: 10, right: 0, bottom: 10, left: 0 };
-const whole = { position: 'absolute', width: '100%', height: '100%' } as const;
 
 interface PlotProps {
   lines: readonly ChartLine[];
@@ -15,15 +11,23 @@ interface PlotProps {
   format: (value: number) => string;
 }
 
-/**
- * Renders again only when the axis changes. New data reaches the lines through the context, without work for recharts.
- */
+/** Renders again only when the axis changes. New data reaches the lines through the context. */
 export const Plot = memo(function Plot({ lines, top, format }: PlotProps) {
+  const { ticks, tickFormatter, width } = valueAxis({ top, format });
   return (
-    <LineChart responsive style={whole} margin={margin} accessibilityLayer={false}>
-      <YAxis {...valueAxis({ top, format })} />
-      <CartesianGrid vertical={false} stroke="var(--color-line)" />
+    <div className="absolute inset-y-2.5 left-0" style={{ right: width }} data-testid="plot">
+      {ticks.map((tick) => (
+        <div
+          key={tick}
+          className="absolute inset-x-0 border-t border-line"
+          style={{ top: `${100 - (100 * tick) / top}%` }}
+        >
+          <span className="absolute left-full -translate-y-1/2 pl-2 text-2xs whitespace-nowrap text-faint">
+            {tickFormatter(tick)}
+          </span>
+        </div>
+      ))}
       <PlotLines lines={lines} top={top} />
-    </LineChart>
+    </div>
   );
 });

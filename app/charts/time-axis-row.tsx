@@ -1,5 +1,4 @@
 import { useMemo } from 'react';
-import { LineChart, XAxis } from 'recharts';
 import { useStore } from '../state/store.ts';
 import { formatClock, formatDay } from '../words/format.ts';
 import { timeAxis } from './axes.ts';
@@ -7,29 +6,27 @@ import { panelColumns, pointedAt, useShownRecording } from './chart-context.ts';
 import { percentAt } from './time-axis.ts';
 
 const DAY_MS = 24 * 3_600_000;
-const whole = { width: '100%', height: '100%' };
-const margin = { top: 0, right: 0, bottom: 0, left: 0 };
 
 /** The labels of the time axis, and the time under the pointer. */
 export function TimeAxis() {
   const recording = useShownRecording();
   const at = useStore(pointedAt);
-  // Memoised, so that it does not render on each move of the pointer.
-  const axis = useMemo(
-    () =>
-      recording.rows.length > 0 && (
-        <LineChart responsive style={whole} margin={margin} accessibilityLayer={false}>
-          <XAxis {...timeAxis(recording)} orientation="top" height={21} />
-        </LineChart>
-      ),
-    [recording],
-  );
+  const { ticks, tickFormatter } = useMemo(() => timeAxis(recording), [recording]);
   const isLong = recording.toUnixMs - recording.fromUnixMs > DAY_MS / 2;
   return (
     <div className={`${panelColumns} h-6 text-2xs text-faint`}>
       <span className="px-3.5 pt-0.5 text-right">{at === null ? 'latest figures' : 'figures at'}</span>
-      <div className="relative [&_svg]:overflow-visible">
-        {axis}
+      <div className="relative">
+        {recording.rows.length > 0 &&
+          ticks.map((t) => (
+            <span
+              key={t}
+              className="absolute top-0.5 -translate-x-1/2 whitespace-nowrap"
+              style={{ left: `${percentAt(t, recording)}%` }}
+            >
+              {tickFormatter(t)}
+            </span>
+          ))}
         {at !== null && (
           <span
             data-testid="pointed-at"

@@ -51,6 +51,11 @@ describe('changes between values', () => {
     expect(before.hosts[1]?.cpu).toBeNull();
   });
 
+  it('sends a group of figures whole when most of them changed', () => {
+    const change = changeBetween({ sync: { p50: 1, p99: 2, max: 9 } }, { sync: { p50: 2, p99: 3, max: 9 } });
+    expect(change).toEqual({ of: { sync: { is: { p50: 2, p99: 3, max: 9 } } } });
+  });
+
   it('yields complete values and skips repeated ones', async () => {
     async function* values() {
       yield* [[1], [1], [1, 2], [2]];

@@ -26,13 +26,15 @@ export function changeBetween(before: unknown, after: unknown): Change | null {
     return { is: after };
   const parts: Record<string, Change | null> = {};
   let isSame = true;
-  for (const [key, value] of Object.entries(after)) {
+  for (const key of Object.keys(after)) {
+    const value = after[key];
     const part = Object.hasOwn(before, key) ? changeBetween(before[key], value) : { is: value };
     // JSON drops undefined, so the reader never sees such a key.
     if (part === null || value === undefined) continue;
     parts[key] = part;
     isSame = false;
   }
+  if (!isSame && isShorterWhole(after, parts)) return { is: after };
   if (Array.isArray(before) && Array.isArray(after)) {
     const { length } = after;
     return length < before.length ? { of: parts, length } : isSame ? null : { of: parts };
@@ -43,6 +45,12 @@ export function changeBetween(before: unknown, after: unknown): Change | null {
     isSame = false;
   }
   return isSame ? null : { of: parts };
+}
+
+/** A group of plain figures of which many have changed. It has no part that the reader could keep. */
+function isShorterWhole(after: object, parts: object): boolean {
+  const values = Object.values(after);
+  return 2 * Object.keys(parts).length > values.length && !values.some(isContainer);
 }
 
 /** Applies `change` to `before` without modifying it. */

@@ -37,7 +37,7 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
     const [first, last] = [/^Requests, per second/, 'Disk used'].map((title) =>
       page.getByRole('figure', { name: title }),
     );
-    const isDrawn = (chart: typeof first) => chart?.locator('.recharts-yAxis').count();
+    const isDrawn = (chart: typeof first) => chart?.getByTestId('plot').count();
     await first?.scrollIntoViewIfNeeded();
     await expect.poll(() => isDrawn(first), PATIENCE).toBe(1);
     expect(await isDrawn(last)).toBe(0);

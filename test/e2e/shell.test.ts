@@ -296,7 +296,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     await page.setViewportSize({ width: 1280, height: 800 });
     await page.goto(`${engine.url}/${cluster}/overview`);
     await page.getByRole('figure', { name: 'Log progress' }).waitFor(PATIENCE);
-    await expect.poll(() => page.locator('.recharts-yAxis').count(), PATIENCE).toBe(3);
+    await expect.poll(() => page.getByTestId('plot').count(), PATIENCE).toBe(3);
     expect(await page.evaluate("document.querySelector('main').scrollHeight")).toBe(800);
     await page.getByRole('button', { name: 'Partition' }).click();
     await page.getByRole('menuitem', { name: 'Isolate node-4' }).click();

@@ -42,8 +42,8 @@ export class FleetStore {
   readonly #database: DatabaseSync;
   readonly #path: string;
   readonly #clock: () => number;
-  /** Cached rows, by query and values. Clusters and members are read many times a second but rarely change. */
-  readonly #known = new Map<string, readonly unknown[]>();
+  /** Cached rows, by query and id. Clusters and members are read many times a second but rarely change. */
+  readonly #known = new Map<string, Map<string | undefined, readonly unknown[]>>();
   /** Outlasts writes, so that adding one host does not parse all the others again. null: not read yet. */
   #hostsById: Map<string, StoredHost> | null = null;
   readonly #changeListeners = new Set<() => void>();
@@ -330,10 +330,10 @@ export class FleetStore {
   }
 
   /** Like `#read`, but from the cache if nothing was written since. */
-  #recall<T>(schema: z.ZodType<T>, sql: string, ...values: SQLInputValue[]): T[] {
-    const question = JSON.stringify([sql, values]);
-    const known = (this.#known.get(question) as readonly T[] | undefined) ?? this.#read(schema, sql, ...values);
-    this.#known.set(question, known);
+  #recall<T>(schema: z.ZodType<T>, sql: string, ...values: [] | [id: string]): T[] {
+    const answers = this.#known.get(sql) ?? new Map<string | undefined, readonly unknown[]>();
+    const known = (answers.get(values[0]) as readonly T[] | undefined) ?? this.#read(schema, sql, ...values);
+    this.#known.set(sql, answers.set(values[0], known));
     return [...known];
   }
 
