@@ -15,7 +15,7 @@ import { readKnownHosts } from '../keys/host-keys.ts';
 import { assertKeyFile, needsOpenSsh, waysWithKey } from '../keys/key-file.ts';
 import { judgeShownKey, type RevokedKeys, readRevokedKeys, type ShownKeyJudgement } from '../keys/revoked-keys.ts';
 import { Login } from './login.ts';
-import { ssh2Link } from './ssh2-link.ts';
+import { ssh2Link, wrapInboundKey } from './ssh2-link.ts';
 
 export interface ConnectOptions {
   /** known_hosts files, unless the target has its own. */
@@ -84,6 +84,7 @@ class Attempt {
       this.#stage = 'greeting';
     });
     client.on('handshake', () => (this.#stage = 'loggingIn'));
+    client.on('handshake', () => wrapInboundKey(client));
     client.on('ready', () => this.#succeed());
     client.on('error', (error) => this.#onError(error));
     client.on('close', () => this.#fail(this.#errorFrom(new Error('the host closed the connection'))));

@@ -1,4 +1,5 @@
 /** A connection of Synod's own SSH after the login. */
+import { createSecretKey } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import type { Client, ClientChannel } from 'ssh2';
 import {
@@ -72,6 +73,15 @@ export function ssh2Link(client: Client, host: string): Link {
     },
     destroy: () => client.destroy(),
   };
+}
+
+/**
+ * With AES-GCM, ssh2 gives Node the key for every packet. Node 24 tells a buffer from a key object by throwing two
+ * errors, which costs more than the decryption.
+ */
+export function wrapInboundKey(client: Client): void {
+  const decipher = (client as unknown as { _protocol: { _decipher: { _decipherKey?: unknown } } })._protocol._decipher;
+  if (Buffer.isBuffer(decipher._decipherKey)) decipher._decipherKey = createSecretKey(decipher._decipherKey);
 }
 
 /** Destroys the socket, because ssh2 only does that if it is still writable. */
