@@ -103,6 +103,7 @@ export const overriding = {
     runbook: 'certificates-expired',
     incident: ['certificates', 'bad'],
     diagnosis: ['certificatesExpired', 'bad'],
+    explains: ['expired', 'handshake'],
   },
   notInService: {
     rule: ofCluster(

@@ -57,6 +57,8 @@ export interface Condition {
   readonly says: Tenses;
   /** How the headline begins if this is the worst finding. Missing: writes work, and it is named as a cause. */
   readonly headline?: string;
+  /** The failures of clients that it is the main cause of while a quorum works. */
+  readonly explains?: readonly ClientFinding['kind'][];
   /** A status describes its subject elsewhere, as it does the quorum and the clients, and leaves out this text. */
   readonly isSummary?: true;
   /** The first remedy does what the first sentence says. Missing: the text says what to do, or its causes do. */

@@ -1,22 +1,10 @@
 /** Says a verdict in one short sentence: what clients get, the main cause, and what Synod itself is doing. */
-import type { ClientFinding } from '../contract/client-service.ts';
 import { listed } from '../contract/wording.ts';
-import { type ConditionName, conditions, type Finding, isOfChange, type Verdict } from './judge.ts';
+import { conditions, type Finding, isOfChange, type Verdict } from './judge.ts';
 
 /** More nodes are counted. */
 const MOST_NAMES = 2;
 const PLURALS: Readonly<Record<string, string>> = { is: 'are', has: 'have', does: 'do', raises: 'raise' };
-
-/** What explains why clients fail although a quorum works. A node that is down beside that quorum does not. */
-const EXPLAINED_BY: Partial<Record<ClientFinding['kind'], readonly ConditionName[]>> = {
-  putsRefused: ['alarmStopsPuts', 'alarmActivated'],
-  stalled: ['diskHangs', 'diskSlow'],
-  timedOut: ['diskHangs', 'diskSlow'],
-  dropped: ['portBlocked'],
-  rejected: ['portBlocked'],
-  expired: ['certificatesExpired'],
-  handshake: ['certificatesExpired'],
-};
 
 /** `ifServed` begins the sentence while all clients can write. */
 export function headlineOf(verdict: Verdict, ifServed: string): string {
@@ -55,10 +43,10 @@ export function mainCauseOf(verdict: Verdict): Finding | undefined {
     (one) => one.health === 'warn' && one.condition !== 'changeUnfinished' && !isOfChange(one, situation),
   );
   const works = new Set([...quorum.working, ...quorum.vouchedFor]);
-  const explaining = (clients.findings[0] && EXPLAINED_BY[clients.findings[0].kind]) ?? [];
   const isMain = ({ condition, node, ofClients }: Finding) => {
     if (quorum.hasQuorum === false) return node ? !works.has(node.memberSlot) : condition === 'certificatesExpired';
-    return effectIn(verdict) === undefined || explaining.includes(condition) || ofClients?.client !== undefined;
+    const explains = conditions[condition].explains?.some((kind) => kind === clients.findings[0]?.kind);
+    return effectIn(verdict) === undefined || explains || ofClients?.client !== undefined;
   };
   const main = causes.find(isMain);
   // A node cannot tell an injected fault from a real one.

@@ -45,6 +45,7 @@ export const nodeConditions = {
     advice: () => 'Delete keys and compact the history, or raise the quota.',
     runbook: 'quota-reached',
     diagnosis: ['quotaReached', 'bad'],
+    explains: ['putsRefused'],
   },
   alarmActivated: {
     ...alarmed,
@@ -54,6 +55,7 @@ export const nodeConditions = {
     advice: () => 'Disarm the alarm.',
     runbook: 'quota-reached',
     diagnosis: ['alarmActivated', 'bad'],
+    explains: ['putsRefused'],
   },
   nodeDown: {
     ...down,
@@ -92,6 +94,7 @@ export const nodeConditions = {
     runbook: 'disk-or-host-dead',
     incident: ['nodeDown', 'warn'],
     diagnosis: ['diskHangs', 'bad'],
+    explains: ['stalled', 'timedOut'],
   },
   nodeMissing: {
     ...down,
@@ -181,6 +184,7 @@ export const nodeConditions = {
     remedies: ['showHost', 'unwatchPorts'],
     runbook: 'clients-not-served',
     diagnosis: ['portBlocked', 'bad'],
+    explains: ['dropped', 'rejected'],
   },
   alarm: {
     ...alarmed,
@@ -201,6 +205,7 @@ export const nodeConditions = {
     advice: ({ hosts }) => `Find what slows the disk of ${hosts}, or move the data to a faster one.`,
     remedies: ['showHost', 'moveNode'],
     diagnosis: ['diskSlow', 'warn'],
+    explains: ['stalled', 'timedOut'],
   },
   nodeUnwatched: {
     rule: ofNode(
