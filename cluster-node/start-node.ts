@@ -41,7 +41,7 @@ import { noteSuperseded, refuseSuperseded, SupersededError } from './storage/sup
 import type { SystemError } from './contract/system-error.ts';
 
 const FETCH_AGAIN_MS = 1000;
-/** The election and the clients that have waited come first. */
+/** The election, the clients that have waited and the fetch of a peer's snapshot come first. */
 const CHECK_AFTER_MS = 3000;
 
 export interface ProcessHooks {
@@ -229,7 +229,7 @@ async function prepare(
     void noteSuperseded(dataDir, generationId).then(end, end);
   };
   const { newestSlot } = snapshots;
-  const pause = () => sleep(CHECK_AFTER_MS, undefined, { ref: false });
+  const pause = () => sleep(CHECK_AFTER_MS, undefined, { ref: false }).then(() => snapshots.fetchEnded());
   if (newestSlot > 0)
     void checkLate(newestSlot, { ...first, store, snapshots, pause, onStateDiverged }).catch(
       (error: unknown) => error instanceof LogClosedError || hooks.onDiskFailed(error),

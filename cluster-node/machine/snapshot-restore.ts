@@ -43,24 +43,21 @@ export async function restoreParts(
 ): Promise<Slot> {
   const builder = new Builder(parts);
   /** The beginning of a record that the last chunk has cut. It is a copy: chunks belong to the caller. */
-  let begun: Buffer[] = [];
+  let begun = Buffer.alloc(0);
   let begunBytes = 0;
+  const keep = (part: Buffer) => {
+    if (begun.length < builder.neededBytes) begun = Buffer.concat([begun], builder.neededBytes);
+    begunBytes += part.copy(begun, begunBytes);
+  };
   for await (const chunk of chunks) {
     let bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
     while (begunBytes > 0 && bytes.length > 0) {
       const part = bytes.subarray(0, builder.neededBytes - begunBytes);
       bytes = bytes.subarray(part.length);
-      begun.push(Buffer.from(part));
-      begunBytes += part.length;
-      if (begunBytes < builder.neededBytes) break;
-      const whole = Buffer.concat(begun);
-      begunBytes -= builder.take(whole);
-      begun = begunBytes > 0 ? [whole] : [];
+      keep(part);
+      if (begunBytes === builder.neededBytes) begunBytes -= builder.take(begun.subarray(0, begunBytes));
     }
-    if (bytes.length === 0) continue;
-    const rest = bytes.subarray(builder.take(bytes));
-    begun = [Buffer.from(rest)];
-    begunBytes = rest.length;
+    if (bytes.length > 0) keep(bytes.subarray(builder.take(bytes)));
   }
   return builder.finish(begunBytes);
 }
@@ -237,7 +234,7 @@ class Builder {
     const text = keyText(payload);
     if (text <= this.#keyText) return 'keys are out of order';
     // The payload's memory may be the caller's.
-    this.#key = new Uint8Array(payload);
+    this.#key = Buffer.from(payload);
     this.#keyText = text;
     this.#newer = null;
     this.#keys++;

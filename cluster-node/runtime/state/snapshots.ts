@@ -272,6 +272,11 @@ export class Snapshots {
     return this.#fetching;
   }
 
+  /** Resolves when the fetch that runs now has ended, however it ends. */
+  async fetchEnded(): Promise<void> {
+    await Promise.allSettled([this.#fetching]);
+  }
+
   async close(): Promise<void> {
     this.#stop.abort();
     await Promise.all([this.#fetching, this.#taking]);
