@@ -8,7 +8,7 @@ import { type Receiver, secretNameOf, tokenNameOf } from '../contract/alert-sett
 import { type AlertTest, SEND_WITHIN_MS } from '../contract/alerts.ts';
 import { writeFileDurably } from '../storage/files.ts';
 import { Alerter } from './alerter.ts';
-import type { SendFailure } from './courier.ts';
+import type { MaySend, SendFailure } from './courier.ts';
 import { deliver } from './deliver.ts';
 import { type Item, itemOf, type Sender, subjectOf, testItem } from './message.ts';
 import { vitalsOf } from './report.ts';
@@ -52,10 +52,11 @@ class AlertThread {
       cluster: data.cluster,
       self: data.self.memberSlot,
       kept,
-      send: (receiver, notices) =>
+      send: (receiver, notices, maySend) =>
         this.#send(
           receiver,
           notices.map((notice) => itemOf(notice, this.#sender)),
+          maySend,
         ),
     });
     this.#keptVersion = this.#alerter.kept.version;
@@ -113,10 +114,10 @@ class AlertThread {
     return { receiver: receiver.name, failure: failure?.reason ?? null, cause: failure?.cause };
   }
 
-  async #send(receiver: Receiver, items: readonly Item[]): Promise<SendFailure | null> {
+  async #send(receiver: Receiver, items: readonly Item[], maySend?: MaySend): Promise<SendFailure | null> {
     const { secrets, proxy } = this.#configured;
     const [secret, token] = [secrets[secretNameOf(receiver)], secrets[tokenNameOf(receiver)]];
-    const failure = await deliver({ receiver, secret, token, proxy, items, sender: this.#sender });
+    const failure = await deliver({ receiver, secret, token, proxy, items, sender: this.#sender, maySend });
     if (failure !== null || items.length > 0)
       this.#post({
         kind: 'sent',

@@ -353,3 +353,25 @@ test.each(seeds)('a day of flapping links and failing receivers, seed %i', { tim
   expect(busiestHour).toBeLessThanOrEqual(25);
   expect(site.messages.length).toBeLessThan(flaps / 2 + 2 * long.length);
 });
+
+describe('a node that hears no other', () => {
+  test.each([14, 16, 18, 26, 28])('pages nobody when its cable returns after %i s', async (seconds) => {
+    const site = await calm(3);
+    site.cut.add('1-3').add('2-3');
+    site.takes = (from) => from !== 3;
+    await site.run(seconds);
+    site.takes = () => true;
+    await site.run(3);
+    site.cut.clear();
+    await site.run(100);
+    expect(site.told()).toEqual([]);
+  });
+
+  test('still pages through a connection that is always slow', async () => {
+    const site = await calm(3);
+    site.connectMs = 2000;
+    lose(site, 1, 2);
+    await site.run(20);
+    expect([site.told(), site.attempts]).toEqual([['beginning noQuorum'], 2]);
+  });
+});

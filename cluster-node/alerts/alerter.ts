@@ -137,6 +137,7 @@ export class Alerter {
         failing.includes(name) || (kind === 'heartbeat' && believedLeader === 0);
       courier.tick({
         ...turn,
+        isAlone: others.length > 0 && peers.length === 0,
         rank: before.length + beyond.size,
         isPeerSending: peers.some(([, { sending }]) => sending?.includes(name)),
         isFirst: before.every(([, report]) => isOut(report)),

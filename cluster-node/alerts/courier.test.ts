@@ -12,7 +12,15 @@ test('a recipient that was greylisted gets the mail later, and nobody gets it tw
     const kind = (['partial', 'undelivered'] as const)[attempts.push((to as MailReceiver).to.join()) - 1];
     return kind ? { kind, cause: 'mailAddresses', reason: '', deferred: ['bob'] } : null;
   });
-  const turn = { rank: 0, isFirst: true, isPeerSending: false, isServed: true, afterMs: 10_000, silences: [] };
+  const turn = {
+    rank: 0,
+    isFirst: true,
+    isPeerSending: false,
+    isServed: true,
+    isAlone: false,
+    afterMs: 10_000,
+    silences: [],
+  };
   for (let nowMs = 0; nowMs < 900_000; nowMs += 10_000) {
     courier.tick({ ...turn, nowMs, unixMs: nowMs });
     await Promise.resolve();

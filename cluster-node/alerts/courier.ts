@@ -26,8 +26,11 @@ export function undelivered(cause: DeliveryCause, reason: string): SendFailure {
   return { kind: 'undelivered', cause, reason };
 }
 
+/** Asked once the connection stands, with the time that it took. false: close it, send nothing, and fail. */
+export type MaySend = (connectMs: number) => boolean;
+
 /** Resolves with why it failed, or null. Never rejects, and may take minutes. A heartbeat has no notices. */
-export type Send = (receiver: Receiver, notices: readonly Notice[]) => Promise<SendFailure | null>;
+export type Send = (receiver: Receiver, notices: readonly Notice[], maySend?: MaySend) => Promise<SendFailure | null>;
 
 export interface Turn extends Moment {
   /** How many nodes go before this one. */
@@ -37,6 +40,8 @@ export interface Turn extends Moment {
   /** Another node is waiting for this receiver's answer. */
   readonly isPeerSending: boolean;
   readonly isServed: boolean;
+  /** There are other members, and it has a report of none. */
+  readonly isAlone: boolean;
   readonly afterMs: number;
   readonly silences: readonly Silence[];
 }
@@ -53,6 +58,10 @@ const FIRST_RETRY_MS = 5000;
 /** A receiver may have taken a message that it did not confirm, so attempts become rare. */
 const LONGEST_RETRY_MS = 300_000;
 const MOST_DEFERRED = 16;
+/** A connection that takes longer may have waited for the host's network. */
+const PROMPT_CONNECTION_MS = 500;
+/** Time for the links to the others to return too, and for their reports. */
+const REJOIN_MS = 5000;
 
 interface Deferred {
   readonly receiver: Receiver;
@@ -76,6 +85,8 @@ export class Courier {
   /** When a peer's attempt, or a slow one of this node, was last under way. */
   #busyAtMs = -Infinity;
   #keepsFailure = false;
+  /** How far the last attempt got. */
+  #reached: 'nothing' | 'heldBack' | 'receiver' = 'receiver';
   #now: Moment = { nowMs: 0, unixMs: 0 };
 
   constructor(receiver: Receiver, board: Board, send: Send) {
@@ -99,13 +110,14 @@ export class Courier {
     const repeats = repeated.length > 0 || (kind === 'heartbeat' && turn.isServed && turn.isFirst);
     if (this.#owedSinceMs.size === 0 && !repeats) {
       this.#retry = { atMs: 0, afterMs: 0 };
+      this.#reached = 'receiver';
       if (!this.#keepsFailure) this.failure = null;
     }
     if (due.length === 0 && this.#deferred.length > 0 && turn.nowMs >= this.#repeatAtMs) void this.#sendDeferred();
     if (due.length === 0 && !(repeats && turn.nowMs >= this.#repeatAtMs)) return;
     if (due.length > 0 && this.#givesWay(turn)) return;
     const isNews = due.some((notice) => !this.#tried.has(nameOf(notice)));
-    if (isNews || turn.nowMs >= this.#retry.atMs) void this.#attempt(due, repeated);
+    if (isNews || turn.nowMs >= this.#retry.atMs) void this.#attempt(due, repeated, turn);
   }
 
   /** For a message that is not tried again, such as a test. Its failure stays on show until one gets through. */
@@ -178,14 +190,29 @@ export class Courier {
     this.noteOutcome(failure, this.#now.unixMs);
   }
 
-  async #attempt(due: readonly Notice[], repeated: readonly Notice[]): Promise<void> {
+  /** A lone node that reaches the receiver again may be the one that was cut off. So it first waits for the others, once. */
+  #maySend(isAlone: boolean): MaySend {
+    const before = this.#reached;
+    this.#reached = 'nothing';
+    return (connectMs) => {
+      const isJustBack = before === 'nothing' || (before === 'receiver' && connectMs > PROMPT_CONNECTION_MS);
+      if (this.#reached === 'nothing') this.#reached = isAlone && isJustBack ? 'heldBack' : 'receiver';
+      return this.#reached === 'receiver';
+    };
+  }
+
+  async #attempt(due: readonly Notice[], repeated: readonly Notice[], { isAlone }: Turn): Promise<void> {
     const { name, kind } = this.receiver;
     const others = repeated.filter(({ alert }) => !due.some((notice) => notice.alert.key === alert.key));
     this.#sendingSinceMs = this.#now.nowMs;
     this.#tried = new Set(due.map(nameOf));
-    const failure = await this.#send(this.receiver, [...due, ...others]);
+    const failure = await this.#send(this.receiver, [...due, ...others], this.#maySend(isAlone && due.length > 0));
     const { nowMs, unixMs } = this.#now;
     this.#sendingSinceMs = null;
+    if (this.#reached === 'heldBack') {
+      this.#retry.atMs = nowMs + REJOIN_MS;
+      return;
+    }
     if (failure?.kind === 'undelivered') {
       const longestMs = due.length === 0 ? REPEAT_MS : LONGEST_RETRY_MS;
       const afterMs = Math.min(Math.max(FIRST_RETRY_MS, 2 * this.#retry.afterMs), longestMs);

@@ -58,6 +58,17 @@ test('a redirect is not followed, and an answer is never quoted', async () => {
   );
 });
 
+test.each(['webhook', 'mail'] as const)('a %s that is held back gets no byte', async (kind) => {
+  const got = Promise.withResolvers<number>();
+  const port = await serve((socket) => socket.on('close', () => got.resolve(socket.bytesRead)).write('220 ready\r\n'));
+  const receiver: Receiver =
+    kind === 'mail'
+      ? { name: kind, kind, to: ['a@b'], from: 'a@b', host: '127.0.0.1', port, tls: 'none' }
+      : { name: kind, kind, origin: '' };
+  const failure = await deliver({ receiver, secret: `http://127.0.0.1:${port}`, items, sender, maySend: () => false });
+  expect([reasonOf(failure), await got.promise]).toEqual([expect.stringContaining('held back'), 0]);
+});
+
 test('an answer without an end is not read', async () => {
   expect(await post(await answering('HTTP/1.1 200 OK\r\nContent-Length: 999999999\r\n\r\n'))).toBeNull();
 });

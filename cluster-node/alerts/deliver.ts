@@ -4,10 +4,10 @@ import { formatByAddress, type HttpReceiver, type Receiver } from '../contract/a
 import { type DeliveryCause, SEND_WITHIN_MS } from '../contract/alerts.ts';
 import type { ReachedProxy } from '../contract/outbound.ts';
 import { formatDuration } from '../contract/wording.ts';
-import { outboundErrorOf } from '../net/outbound-error.ts';
+import { OutboundError, outboundErrorOf } from '../net/outbound-error.ts';
 import { type OutboundRequest, outboundRequest } from '../net/outbound-http.ts';
 import { takesProxy } from '../net/proxy-exceptions.ts';
-import { type SendFailure, undelivered } from './courier.ts';
+import { type MaySend, type SendFailure, undelivered } from './courier.ts';
 import { alertmanagerBody, type Item, messageIdOf, type Sender, subjectOf, textOf } from './message.ts';
 import { webhookForms } from './webhook-forms.ts';
 
@@ -20,6 +20,7 @@ export interface Delivery {
   readonly proxy?: ReachedProxy | undefined;
   readonly items: readonly Item[];
   readonly sender: Sender;
+  readonly maySend?: MaySend | undefined;
 }
 
 const HTTP_WITHIN_MS = 30_000;
@@ -39,12 +40,21 @@ export async function deliver(
     if (receiver.kind !== 'mail') return await call(receiver, delivery, signal);
     const { sendMail } = await import('./mail.ts');
     const mail = { id: messageIdOf(items, receiver.name), subject: subjectOf(items), text: textOf(items, sender) };
-    return await sendMail(receiver, { ...mail, password: secret }, signal);
+    return await sendMail(receiver, { ...mail, password: secret, onConnected: lastWordOf(delivery) }, signal);
   } catch (error) {
     if (signal.aborted) return undelivered('silent', `no answer within ${formatDuration(withinMs)}`);
     const { kind, message } = outboundErrorOf(error);
     return undelivered(kind, message);
   }
+}
+
+/** Call this just before connecting. */
+function lastWordOf({ maySend }: Delivery): () => void {
+  const beganMs = performance.now();
+  return () => {
+    if (maySend?.(performance.now() - beganMs) === false)
+      throw new OutboundError('closed', 'held back for a few seconds, in case this node was cut off');
+  };
 }
 
 async function call(receiver: HttpReceiver, delivery: Delivery, signal: AbortSignal): Promise<SendFailure | null> {
@@ -58,7 +68,7 @@ async function call(receiver: HttpReceiver, delivery: Delivery, signal: AbortSig
     ...(receiver.bearer && { authorization: `Bearer ${token}` }),
     ...(receiver.header !== undefined && { [receiver.header]: token }),
   };
-  const way = { ca: receiver.ca, proxy, connectMs: SEND_WITHIN_MS, signal };
+  const way = { ca: receiver.ca, proxy, connectMs: SEND_WITHIN_MS, signal, onConnected: lastWordOf(delivery) };
   const status = await statusOf(url, { ...way, method: body ? 'POST' : 'GET', headers, body: body && [body] });
   if (status >= 200 && status < 300) return null;
   // Without a tunnel, a proxy's own refusal looks like the receiver's.

@@ -14,6 +14,8 @@ interface Mail {
   readonly password: string | undefined;
   readonly subject: string;
   readonly text: string;
+  /** What it throws ends the attempt before anything is sent. */
+  readonly onConnected: () => void;
 }
 
 type MailError = Error & {
@@ -44,6 +46,12 @@ export async function sendMail(receiver: MailReceiver, mail: Mail, signal: Abort
   const { host, port, tls, ca, user, from, to } = receiver;
   const name = await fullHostName();
   const socket = await connectTo(receiver, signal);
+  try {
+    mail.onConnected();
+  } catch (error) {
+    socket.destroy();
+    throw error;
+  }
   const smtp = new SMTPConnection({
     connection: socket,
     host,

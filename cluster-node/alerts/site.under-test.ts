@@ -25,6 +25,7 @@ export class Site {
   readonly extras = new Map<number, Partial<OwnVitals>>();
   /** Whether a message of this node gets through. */
   takes: (from: number, receiver: string) => boolean = () => true;
+  connectMs = 0;
   refusesOneRecipient = false;
   answersAfterMs: (from: number, receiver: string) => number = () => 0;
   /** Nodes reach each other's client ports, whichever links are cut. */
@@ -54,13 +55,14 @@ export class Site {
       cluster: { clusterId: 'c-1', name: 'orders' },
       self,
       kept: this.#alerters.get(self)?.kept.text() ?? null,
-      send: ({ name: receiver }, notices) => {
+      send: ({ name: receiver }, notices, maySend) => {
         this.attempts += 1;
         const answer = (failure: SendFailure | null) =>
           new Promise<SendFailure | null>((resolve) => {
             this.#answers.set(() => resolve(failure), this.nowMs + this.answersAfterMs(self, receiver));
           });
         if (!this.takes(self, receiver)) return answer(undelivered('refused', 'refused'));
+        if (maySend?.(this.connectMs) === false) return answer(undelivered('closed', 'held back'));
         this.messages.push({ atMs: this.nowMs, from: self, receiver, notices });
         return answer(
           this.refusesOneRecipient ? { kind: 'partial', cause: 'mailAddresses', reason: 'refused one' } : null,

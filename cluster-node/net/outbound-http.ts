@@ -28,6 +28,8 @@ export interface OutboundRequest {
   /** The longest time without a byte afterwards, also within the answer's body. Default: 30 s. */
   readonly silenceMs?: number;
   readonly signal?: AbortSignal | undefined;
+  /** What it throws ends the request before it is sent. */
+  readonly onConnected?: () => void;
 }
 
 /**
@@ -41,6 +43,7 @@ export async function outboundRequest(url: URL, options: OutboundRequest): Promi
   const socket = await open(url, { ...options, proxy });
   const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>();
   try {
+    options.onConnected?.();
     const sent = request({
       method,
       path: forwarder ? url.origin + path : path,
