@@ -137,7 +137,7 @@ export const kinds: readonly Kind[] = [
   ops('routeAndPause', ['sigstop@leader', 'noRoute@follower', 'otherEnd@follower'], [4]),
   ops('mtuDuringPatching', ['mtu@follower', 'stop@follower', 'otherEndOfMtu@leader'], [4]),
   ops('diskAndKey', ['diskErrors@leader', 'keyUnreadable@follower'], [4]),
-  ops('configAndCable', ['configCutShort@follower', 'cable@follower'], [4]),
+  ops('configAndCable', ['configCutShort@follower', 'cable@follower', 'otherEnd@leader'], [4]),
   ops('clientsWithMinority', ['clientPort@leader', 'clientPort@follower', 'partition@follower'], [4]),
   ops('staleArp', ['staleArp@leader'], [3]),
   ops('flappingCable', ['flappingCable@follower'], [3]),

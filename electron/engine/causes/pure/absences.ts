@@ -19,7 +19,12 @@ export function absencesOf({ events, samples, lastRun: last, readAtUnixMs }: Nod
   const past = starts.flatMap(({ lastRun, atUnixMs }, at) => {
     const next = starts[at + 1];
     const toUnixMs = next?.kind === 'started' ? next.atUnixMs : atUnixMs;
-    return lastRun ? partsOf(lastRun, atUnixMs, { toUnixMs, isOver: true }) : [];
+    if (!lastRun) return [];
+    // A host that was suspended as a whole runs its watchdog only when it resumes.
+    const frozen = lastRun.exitReason === 'watchdog' ? samples.findLast((one) => one.atUnixMs < atUnixMs) : undefined;
+    const isOfThatRun = frozen !== undefined && frozen.atUnixMs > (starts[at - 1]?.atUnixMs ?? 0);
+    const agoMs = Math.max(lastRun.agoMs, isOfThatRun ? atUnixMs - frozen.atUnixMs : 0);
+    return partsOf({ ...lastRun, agoMs }, atUnixMs, { toUnixMs, isOver: true });
   });
   const all = last ? [...past, ...partsOf(last, readAtUnixMs, { toUnixMs: readAtUnixMs, isOver: false })] : past;
   const signsOfLife = [...starts.filter(({ kind }) => kind === 'started'), ...samples];

@@ -33,6 +33,11 @@ test.for([
   expect(explain(facts).ruledOut.map((one) => one.cause)).not.toContain('failed');
 });
 
+test('a node that the watchdog ended late was frozen from its last sample on', () => {
+  end(2, 'failed', { exitReason: 'watchdog', agoMs: 500 });
+  expect(explain(facts).causes).toMatchObject([{ cause: 'paused', fromUnixMs: at(20) }]);
+});
+
 test('a node that was stopped and then cannot start has both causes, and is to be started', () => {
   node(2).samples.splice(21);
   node(2).lastRun = {
