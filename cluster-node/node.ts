@@ -50,6 +50,7 @@ import { startGate } from './start-gate.ts';
 import { startRecording } from './start-recording.ts';
 import { startTurns } from './start-turns.ts';
 import { hasServed } from './contract/generation.ts';
+import { residentBytes } from './runtime/process/resident-bytes.ts';
 
 const HANDOVER_ON_STOP_MS = 1000;
 const CLIENT_GRACE_MS = 500;
@@ -366,7 +367,7 @@ export class SynodNode {
       ...this.#parts,
       self: this.#self,
       version: VERSION,
-      process,
+      process: { pid: process.pid, residentBytes: residentBytes() },
       core: this.#loop.status(),
       machine: this.#state.machine,
       alerts: this.#alerts.status,

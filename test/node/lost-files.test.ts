@@ -6,6 +6,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
 import type { AlarmKind } from '../../cluster-node/contract/alarms.ts';
+import { dutiesText } from '../../cluster-node/contract/duties.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';
 
@@ -88,7 +89,15 @@ test('a single node outlives each way of losing files, and acknowledges nothing 
 
 test('alarms for descriptors and for a snapshot end with their causes, in the same process', async () => {
   cluster = await createTestCluster(1, { snapshotRule: { slotInterval: 1024, minBytes: 1, maxSlots: 1024 } });
+  // With a receiver, the node samples itself all the time. This one has no URL, so nothing is sent.
+  const alerts = {
+    receivers: [{ name: 'chat', kind: 'webhook' as const, origin: 'http://127.0.0.1' }],
+    silences: [],
+    afterMs: 1000,
+  };
+  writeFileSync(join(cluster.node(1).dir, 'duties.json'), dutiesText({ duties: { revision: 1, alerts }, secrets: {} }));
   const node = await cluster.begin();
+  await until('its alerts', async () => (await node.sample()).alerts);
   const limitTo = (files: number) => execFileSync('prlimit', ['--pid', String(node.pid), `--nofile=${files}:`]);
   const client = cluster.client(node);
   await client.put('first', 'v');

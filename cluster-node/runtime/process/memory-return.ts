@@ -4,6 +4,7 @@
  */
 import { setFlagsFromString } from 'node:v8';
 import { measureMemory } from 'node:vm';
+import { residentBytes } from './resident-bytes.ts';
 
 const MIB = 2 ** 20;
 const LOOK_MS = 2000;
@@ -28,7 +29,7 @@ export interface ProcessMemory {
 }
 
 const ownProcess: ProcessMemory = {
-  residentBytes: () => process.memoryUsage.rss(),
+  residentBytes,
   cpuMs: () => (process.cpuUsage().user + process.cpuUsage().system) / 1000,
   // Unlike `gc()`, this marks the heap in steps.
   collect: () => void measureMemory({ execution: 'eager' }).catch(() => undefined),
@@ -65,7 +66,7 @@ export class MemoryReturn {
   }
 
   #beginsToShrink({ storeBytes, worthBytes }: { storeBytes: number; worthBytes: number }, nowMs: number): boolean {
-    const ownBytes = this.#residentBytes() - storeBytes;
+    const ownBytes = this.#process.residentBytes() - storeBytes;
     const isCalm = nowMs - this.#busyAtMs >= CALM.ms;
     if (this.#savesUntilMs !== null) {
       if (isCalm && nowMs < this.#savesUntilMs) return false;
@@ -80,14 +81,5 @@ export class MemoryReturn {
     this.#savesUntilMs = nowMs + SHRINK_MS;
     this.#process.setSaving(true);
     return true;
-  }
-
-  /** 0 while the process has no file descriptor to read it with. */
-  #residentBytes(): number {
-    try {
-      return this.#process.residentBytes();
-    } catch {
-      return 0;
-    }
   }
 }

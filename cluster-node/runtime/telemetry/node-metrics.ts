@@ -14,6 +14,7 @@ import type { NodeMeters } from './sample.ts';
 import { VERSION } from '../../basics/version.ts';
 import { putHost } from '../../hardware/host-metrics.ts';
 import type { HostWatch } from '../../hardware/host-watch.ts';
+import { residentBytes } from '../process/resident-bytes.ts';
 
 export interface MetricSources {
   readonly clusterId: string;
@@ -164,6 +165,6 @@ function putMemory(text: Exposition, { machine, quotaBytes }: MetricSources): vo
 function putProcess(text: Exposition, { meters }: MetricSources): void {
   const { user, system } = process.cpuUsage();
   text.counter('process_cpu_seconds_total', 'CPU time used.', (user + system) / 1e6);
-  text.gauge('process_resident_memory_bytes', 'Resident memory.', process.memoryUsage.rss());
+  text.gauge('process_resident_memory_bytes', 'Resident memory.', residentBytes());
   text.gauge('process_start_time_seconds', 'Start, in seconds since 1970.', meters.startedAtUnixMs / 1000);
 }

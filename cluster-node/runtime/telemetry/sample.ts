@@ -75,7 +75,7 @@ export interface SampleSources {
   };
   readonly self: MemberAddress;
   readonly version: string;
-  readonly process: { readonly pid: number; readonly memoryUsage: { rss(): number } };
+  readonly process: { readonly pid: number; readonly residentBytes: number };
   readonly core: CoreStatus;
   readonly machine: KeyValueMachine;
   readonly storage: Pick<
@@ -153,7 +153,7 @@ export function nodeGlance(sources: SampleSources): NodeGlance {
       unsyncedRecords: storage.unsyncedRecords,
     },
     dataBytes: storage.dataBytes,
-    residentBytes: process.memoryUsage.rss(),
+    residentBytes: process.residentBytes,
     store: { bytes: machine.held.totalBytes, quotaBytes: sources.quotaBytes },
     dutiesRevision: sources.duties.revision,
     knowsProxy: true,

@@ -130,7 +130,7 @@ export class NodeProcess implements Peer {
       loaded: { config, certificates: this.certificates },
       self,
       version: VERSION,
-      process: { pid: this.pid, memoryUsage: { rss: () => RESIDENT_BYTES } },
+      process: { pid: this.pid, residentBytes: RESIDENT_BYTES },
       core: loop.status(),
       machine: state.machine,
       storage: log,
