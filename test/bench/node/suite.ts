@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- node`: three Synod nodes and three of etcd 3.5 on this machine, measured by the same client in one
+ * `npm run bench -- node`: three Synod nodes and three of etcd on this machine, measured by the same client in one
  * run, turn about. Each part gets new clusters: the faster program would otherwise begin the next part with a longer log.
  *
  *   --only PARTS      of puts, reads, mixed, transfer, failover, absence, soak, start; all by default
