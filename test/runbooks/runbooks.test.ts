@@ -41,7 +41,7 @@ describe.runIf(hasEtcdctl)('the runbooks', { timeout: 400_000 }, () => {
     // The one thing that is not as written: a test may not use a folder in /srv.
     const { code, said } = await site.run(line.replace('/srv/large', join(site.dir, 'large')));
     const isMended = exitCode === 0 && code === IMPAIRED && line.includes('--exit-code') && isOnlyRecurring(said);
-    if (!isMended) expect(code, said).toBe(exitCode);
+    expect(isMended ? 0 : code, said).toBe(exitCode);
     if (line.startsWith('synod cluster access')) await site.useAccess(line);
     return true;
   }
