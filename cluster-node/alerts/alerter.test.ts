@@ -367,6 +367,14 @@ describe('a node that hears no other', () => {
     expect(site.told()).toEqual([]);
   });
 
+  test('still pages if only every second connection succeeds', async () => {
+    const site = await calm(3);
+    site.takes = () => site.attempts % 2 === 0;
+    lose(site, 1, 2);
+    await site.run(40);
+    expect(site.told()).toEqual(['beginning noQuorum']);
+  });
+
   test('still pages through a connection that is always slow', async () => {
     const site = await calm(3);
     site.connectMs = 2000;

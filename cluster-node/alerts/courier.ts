@@ -85,8 +85,9 @@ export class Courier {
   /** When a peer's attempt, or a slow one of this node, was last under way. */
   #busyAtMs = -Infinity;
   #keepsFailure = false;
-  /** How far the last attempt got. */
-  #reached: 'nothing' | 'heldBack' | 'receiver' = 'receiver';
+  #hasFailedToConnect = false;
+  /** null: what is owed has not been held back. */
+  #heldUntilMs: number | null = null;
   #now: Moment = { nowMs: 0, unixMs: 0 };
 
   constructor(receiver: Receiver, board: Board, send: Send) {
@@ -108,9 +109,11 @@ export class Courier {
     const due = kind === 'heartbeat' ? [] : this.#due(turn);
     const repeated = kind === 'alertmanager' ? this.#repeated(turn) : [];
     const repeats = repeated.length > 0 || (kind === 'heartbeat' && turn.isServed && turn.isFirst);
+    if (this.#owedSinceMs.size === 0) this.#heldUntilMs = null;
+    if (turn.nowMs < (this.#heldUntilMs ?? 0)) return;
     if (this.#owedSinceMs.size === 0 && !repeats) {
       this.#retry = { atMs: 0, afterMs: 0 };
-      this.#reached = 'receiver';
+      this.#hasFailedToConnect = false;
       if (!this.#keepsFailure) this.failure = null;
     }
     if (due.length === 0 && this.#deferred.length > 0 && turn.nowMs >= this.#repeatAtMs) void this.#sendDeferred();
@@ -191,14 +194,16 @@ export class Courier {
   }
 
   /** A lone node that reaches the receiver again may be the one that was cut off. So it first waits for the others, once. */
-  #maySend(isAlone: boolean): MaySend {
-    const before = this.#reached;
-    this.#reached = 'nothing';
-    return (connectMs) => {
-      const isJustBack = before === 'nothing' || (before === 'receiver' && connectMs > PROMPT_CONNECTION_MS);
-      if (this.#reached === 'nothing') this.#reached = isAlone && isJustBack ? 'heldBack' : 'receiver';
-      return this.#reached === 'receiver';
-    };
+  async #sendOrHold(notices: readonly Notice[], isAlone: boolean): Promise<SendFailure | 'held' | null> {
+    const wasUnreachable = this.#hasFailedToConnect;
+    let isHeld = false;
+    this.#hasFailedToConnect = true;
+    const failure = await this.#send(this.receiver, notices, (connectMs) => {
+      this.#hasFailedToConnect = false;
+      isHeld = isAlone && this.#heldUntilMs === null && (wasUnreachable || connectMs > PROMPT_CONNECTION_MS);
+      return !isHeld;
+    });
+    return isHeld ? 'held' : failure;
   }
 
   async #attempt(due: readonly Notice[], repeated: readonly Notice[], { isAlone }: Turn): Promise<void> {
@@ -206,11 +211,11 @@ export class Courier {
     const others = repeated.filter(({ alert }) => !due.some((notice) => notice.alert.key === alert.key));
     this.#sendingSinceMs = this.#now.nowMs;
     this.#tried = new Set(due.map(nameOf));
-    const failure = await this.#send(this.receiver, [...due, ...others], this.#maySend(isAlone && due.length > 0));
+    const failure = await this.#sendOrHold([...due, ...others], isAlone && due.length > 0);
     const { nowMs, unixMs } = this.#now;
     this.#sendingSinceMs = null;
-    if (this.#reached === 'heldBack') {
-      this.#retry.atMs = nowMs + REJOIN_MS;
+    if (failure === 'held') {
+      this.#heldUntilMs = this.#retry.atMs = nowMs + REJOIN_MS;
       return;
     }
     if (failure?.kind === 'undelivered') {

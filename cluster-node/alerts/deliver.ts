@@ -40,7 +40,7 @@ export async function deliver(
     if (receiver.kind !== 'mail') return await call(receiver, delivery, signal);
     const { sendMail } = await import('./mail.ts');
     const mail = { id: messageIdOf(items, receiver.name), subject: subjectOf(items), text: textOf(items, sender) };
-    return await sendMail(receiver, { ...mail, password: secret, onConnected: lastWordOf(delivery) }, signal);
+    return await sendMail(receiver, { ...mail, password: secret, onConnected: checkOnConnection(delivery) }, signal);
   } catch (error) {
     if (signal.aborted) return undelivered('silent', `no answer within ${formatDuration(withinMs)}`);
     const { kind, message } = outboundErrorOf(error);
@@ -49,7 +49,7 @@ export async function deliver(
 }
 
 /** Call this just before connecting. */
-function lastWordOf({ maySend }: Delivery): () => void {
+function checkOnConnection({ maySend }: Delivery): () => void {
   const beganMs = performance.now();
   return () => {
     if (maySend?.(performance.now() - beganMs) === false)
@@ -68,7 +68,7 @@ async function call(receiver: HttpReceiver, delivery: Delivery, signal: AbortSig
     ...(receiver.bearer && { authorization: `Bearer ${token}` }),
     ...(receiver.header !== undefined && { [receiver.header]: token }),
   };
-  const way = { ca: receiver.ca, proxy, connectMs: SEND_WITHIN_MS, signal, onConnected: lastWordOf(delivery) };
+  const way = { ca: receiver.ca, proxy, connectMs: SEND_WITHIN_MS, signal, onConnected: checkOnConnection(delivery) };
   const status = await statusOf(url, { ...way, method: body ? 'POST' : 'GET', headers, body: body && [body] });
   if (status >= 200 && status < 300) return null;
   // Without a tunnel, a proxy's own refusal looks like the receiver's.
