@@ -22,7 +22,9 @@ export function absencesOf({ events, samples, lastRun: last, readAtUnixMs }: Nod
     if (!lastRun) return [];
     // A host that was suspended as a whole runs its watchdog only when it resumes.
     const frozen = lastRun.exitReason === 'watchdog' ? samples.findLast((one) => one.atUnixMs < atUnixMs) : undefined;
-    const isOfThatRun = frozen !== undefined && frozen.atUnixMs > (starts[at - 1]?.atUnixMs ?? 0);
+    // The last sample that was read need not be the last of its run.
+    const isOfThatRun =
+      frozen !== undefined && frozen !== samples.at(-1) && frozen.atUnixMs > (starts[at - 1]?.atUnixMs ?? 0);
     const agoMs = Math.max(lastRun.agoMs, isOfThatRun ? atUnixMs - frozen.atUnixMs : 0);
     return partsOf({ ...lastRun, agoMs }, atUnixMs, { toUnixMs, isOver: true });
   });
