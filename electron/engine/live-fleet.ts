@@ -4,7 +4,7 @@
  * deadline.
  */
 import type { FleetSnapshot } from '../contract/fleet.ts';
-import type { Failure, HostView, Operation } from '../contract/model.ts';
+import type { ClusterView, Failure, HostView, Operation } from '../contract/model.ts';
 import { agentTarget } from './agents/agents.ts';
 import type { LiveContext } from './changes/context.ts';
 import { failureOf } from './failures/failure.ts';
@@ -284,13 +284,17 @@ export class LiveFleet {
     return failure.kind === 'silent' || failure.kind === 'timeout' || isObstacle(failure) ? failure : null;
   }
 
+  clusterViews(): ClusterView[] {
+    return this.#options.store.listClusters().map((cluster) => clusterView(this.#observedOf(cluster)));
+  }
+
   snapshot(): FleetSnapshot {
     const { store, operations, resources, clock } = this.#options;
     return {
       atUnixMs: clock(),
       engineVersion: resources.nodeBundleVersion,
       hosts: store.listHosts().map((host) => this.hostView(host.hostId)),
-      clusters: store.listClusters().map((cluster) => clusterView(this.#observedOf(cluster))),
+      clusters: this.clusterViews(),
       operations: operations.recent(ENDED_OPERATIONS_SHOWN),
     };
   }

@@ -23,10 +23,16 @@ interface Bound {
   readonly atUnixMs: number;
 }
 
+interface Limits {
+  readonly low: number | null;
+  readonly high: number | null;
+}
+
 export class ClockOffset {
   #lower: Bound[] = [];
   #upper: Bound[] = [];
   #nowUnixMs = 0;
+  #limits: Limits = { low: null, high: null };
 
   /** Adds a sample. `capturedAtUnixMs` is on the host's clock, `receivedAtUnixMs` on the engine's. */
   observe(capturedAtUnixMs: number, receivedAtUnixMs: number): void {
@@ -51,14 +57,14 @@ export class ClockOffset {
 
   /** Host clock minus engine clock, in milliseconds. null: there is no observation yet. */
   get offsetMs(): number | null {
-    const { low, high } = this.#overlap();
+    const { low, high } = this.#limits;
     if (low === null) return null;
     return high === null ? low : (low + high) / 2;
   }
 
   /** Uncertainty of the offset, plus or minus, in milliseconds. null: no question was answered yet. */
   get doubtMs(): number | null {
-    const { low, high } = this.#overlap();
+    const { low, high } = this.#limits;
     return low === null || high === null ? null : (high - low) / 2;
   }
 
@@ -70,13 +76,15 @@ export class ClockOffset {
   #add({ lower, upper }: { readonly lower: Bound; readonly upper: Bound | null }): void {
     this.#lower = [...this.#lower, lower].slice(-MOST_BOUNDS);
     if (upper) this.#upper = [...this.#upper, upper].slice(-MOST_BOUNDS);
-    const { low, high } = this.#overlap();
+    this.#limits = this.#overlap();
+    const { low, high } = this.#limits;
     if (low === null || high === null || low <= high) return;
     this.#lower = [lower];
     this.#upper = upper ? [upper] : [];
+    this.#limits = this.#overlap();
   }
 
-  #overlap(): { readonly low: number | null; readonly high: number | null } {
+  #overlap(): Limits {
     const slack = ({ atUnixMs }: Bound) => Math.max(0, this.#nowUnixMs - atUnixMs) * DRIFT;
     const lows = this.#lower.map((bound) => bound.offsetMs - slack(bound));
     const highs = this.#upper.map((bound) => bound.offsetMs + slack(bound));

@@ -46,6 +46,8 @@ export class FleetStore {
   readonly #known = new Map<string, Map<string | undefined, readonly unknown[]>>();
   /** Outlasts writes, so that adding one host does not parse all the others again. null: not read yet. */
   #hostsById: Map<string, StoredHost> | null = null;
+  /** The operations that were listed last. Each snapshot of the fleet lists the same ones again. */
+  #listed = new Map<string, Operation>();
   readonly #changeListeners = new Set<() => void>();
   readonly #eventListeners = new Set<(event: TimelineEvent) => void>();
 
@@ -78,6 +80,7 @@ export class FleetStore {
     } catch (error) {
       this.#database.exec('ROLLBACK');
       this.#known.clear();
+      this.#listed.clear();
       this.#hostsById = null;
       throw error;
     }
@@ -231,7 +234,12 @@ export class FleetStore {
 
   /** Newest first. */
   listOperations(limit: number): Operation[] {
-    return this.#read(operationSchema, 'SELECT doc FROM operations ORDER BY rowid DESC LIMIT ?', limit);
+    const rows = this.#database
+      .prepare('SELECT operation_id AS id FROM operations ORDER BY rowid DESC LIMIT ?')
+      .all(limit);
+    const listed = rows.flatMap(({ id }) => this.#listed.get(String(id)) ?? this.getOperation(String(id)) ?? []);
+    this.#listed = new Map(listed.map((one) => [one.operationId, one]));
+    return listed;
   }
 
   listRunningOperations(): Operation[] {
@@ -243,6 +251,7 @@ export class FleetStore {
   }
 
   putOperation(operation: Operation): void {
+    this.#listed.delete(operation.operationId);
     this.#run(
       `INSERT INTO operations (operation_id, state, doc) VALUES (?, ?, ?)
        ON CONFLICT (operation_id) DO UPDATE SET state = excluded.state, doc = excluded.doc`,

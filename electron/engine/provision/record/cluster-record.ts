@@ -69,6 +69,9 @@ const signatureSchema = z.object({
   /** DER format as base64. */
   value: z.string(),
 });
+const signedSchema = z.object({ signature: signatureSchema });
+const numberedSchema = clusterRecordSchema.pick({ sequence: true });
+const objectSchema = z.record(z.string(), z.unknown());
 
 export interface RecordParts {
   readonly cluster: StoredCluster;
@@ -146,7 +149,7 @@ export function verifyRecord(text: string, authorities: readonly string[]): Sign
 /** The number in a record, without verifying it. null: none. */
 export function claimedSequence(text: string): number | null {
   try {
-    return clusterRecordSchema.pick({ sequence: true }).parse(JSON.parse(text)).sequence;
+    return numberedSchema.parse(JSON.parse(text)).sequence;
   } catch {
     return null;
   }
@@ -155,7 +158,7 @@ export function claimedSequence(text: string): number | null {
 /** The authority that the file claims as its signer, unverified. null: none. */
 export function claimedAuthority(text: string): string | null {
   try {
-    return z.object({ signature: signatureSchema }).parse(JSON.parse(text)).signature.authority;
+    return signedSchema.parse(JSON.parse(text)).signature.authority;
   } catch {
     return null;
   }
@@ -167,7 +170,7 @@ export function digestOf(text: string): string {
 
 function parseObject(text: string): Record<string, unknown> {
   try {
-    return z.record(z.string(), z.unknown()).parse(JSON.parse(text));
+    return objectSchema.parse(JSON.parse(text));
   } catch {
     throw new RangeError('it is not a record');
   }
