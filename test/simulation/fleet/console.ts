@@ -63,6 +63,13 @@ export class SimulatedConsole {
     return this.#engine.fleet;
   }
 
+  /** Whether every node's host has reported. */
+  get hasObserved(): boolean {
+    const { store, observations } = this.#engine;
+    const members = store.listClusters().flatMap(({ clusterId }) => store.listMembers(clusterId));
+    return members.every(({ nodeId }) => observations.node(nodeId) !== null);
+  }
+
   get isAlive(): boolean {
     return this.#process.isAlive;
   }
@@ -140,7 +147,8 @@ function startEngine({ name, world, watcher, release }: ConsoleParts, process: V
     calls: createRouterClient(handlers),
   });
   const calls = createRouterClient(os.use(answerFailures).router({ ...handlers, clusterFiles }));
-  return { calls, store, fleet: control.fleet, operations: control.shared.operations };
+  const { operations, observations } = control.changing;
+  return { calls, store, fleet: control.fleet, operations, observations };
 }
 
 function noSsh(): never {

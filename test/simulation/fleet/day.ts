@@ -64,6 +64,7 @@ export class Day {
     this.#checks.checkWrites();
     this.#checks.checkLock();
     if (this.#operators.length === 1 && (await this.#first.look()).found === null) await this.#beginAgain();
+    if (!this.#habits.endsWithIncident) return;
     await this.#first.look();
     this.#checks.isWatching = false;
     if (this.#first.fleet !== null) await new Incident(this.#world, this.#first.fleet).play();

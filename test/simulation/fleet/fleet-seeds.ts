@@ -29,10 +29,16 @@ export interface FleetRange extends Partial<FleetJob> {
   readonly forMs?: number;
 }
 
+/** Most of a seed's objects then die before their first collection. */
+const resourceLimits = { maxYoungGenerationSizeMb: 192 };
+
 export type FleetSeeds = Awaited<ReturnType<typeof startFleetSeeds>>;
 
 export async function startFleetSeeds(threads: number) {
-  const workers = Array.from({ length: threads }, () => new Worker(new URL('./fleet-worker.ts', import.meta.url)));
+  const workers = Array.from(
+    { length: threads },
+    () => new Worker(new URL('./fleet-worker.ts', import.meta.url), { resourceLimits }),
+  );
   const [controls = []] = await Promise.all(workers.map((worker) => answerOf<string[]>(worker)));
   return {
     controls,

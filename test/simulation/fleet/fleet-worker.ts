@@ -1,4 +1,5 @@
 /** A worker thread of fleet-seeds.ts. It first sends the names of the controls, and then an outcome for each job. */
+import 'zod/compile';
 import { enableCompileCache } from 'node:module';
 import { parentPort } from 'node:worker_threads';
 import type { FleetJob } from './fleet-seeds.ts';

@@ -46,7 +46,7 @@ export class Incident {
 
   async play(): Promise<void> {
     const { random, scheduler, clients, story } = this.#world;
-    if (this.#fleet.snapshot().clusters[0]?.health.level !== 'ok') return;
+    if (this.#fleet.clusterViews()[0]?.health.level !== 'ok') return;
     await this.#pass(2);
     const fromMs = scheduler.nowMs;
     // One node stays, or nobody could send an alert.
@@ -70,7 +70,7 @@ export class Incident {
   }
 
   #voters(): NodeProcess[] {
-    const voters = this.#fleet.snapshot().clusters[0]?.nodes.filter(({ standing }) => standing === 'voter') ?? [];
+    const voters = this.#fleet.clusterViews()[0]?.nodes.filter(({ standing }) => standing === 'voter') ?? [];
     return this.#world.nodes.running().filter(({ node }) => voters.some(({ nodeId }) => nodeId === node.self.nodeId));
   }
 

@@ -1,7 +1,7 @@
 /** Gives orders at consoles, with whatever goes wrong meanwhile: a late answer, a fault, a kill. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ORPCError } from '@orpc/server';
-import { type ClusterView, type Failure, failureSchema } from '../../../electron/contract/model.ts';
+import { type Failure, failureSchema } from '../../../electron/contract/model.ts';
 import type { Remedy } from '../../../electron/contract/remedies.ts';
 import type { Checks } from './checks.ts';
 import { type Calls, ConsoleKilled, SimulatedConsole, type Watcher } from './console.ts';
@@ -163,9 +163,8 @@ export class Operator {
     const console = new SimulatedConsole({ name: this.name, world: this.#world, watcher, release: this.#release });
     this.#console = console;
     // Like a command, it waits for the first reports of the hosts.
-    const isObserved = ({ nodes }: ClusterView) => nodes.every(({ observedAtUnixMs }) => observedAtUnixMs !== null);
     for (let waitedMs = 0; waitedMs < SAMPLES_WITHIN_MS; waitedMs += 250) {
-      if ((await console.use((calls) => calls.fleet.get())).clusters.every(isObserved)) break;
+      if (await console.use(() => console.hasObserved)) break;
       await sleep(250);
     }
     return console;

@@ -21,6 +21,8 @@ await installStandIns();
 export const controlNames = Object.keys(FLEET_CONTROLS);
 
 export async function simulateFleet({ seed, control, action, hasTrace }: FleetJob): Promise<FleetOutcome> {
+  // Most errors are expected, and their stacks are costly.
+  Error.stackTraceLimit = hasTrace ? 10 : 0;
   const undo = control === null ? [] : (FLEET_CONTROLS[control]?.() ?? []);
   const folder = mkdtempSync(join(existsSync(IN_MEMORY) ? IN_MEMORY : tmpdir(), 'synod-fleet-'));
   const scheduler = new Scheduler(seed);

@@ -19,7 +19,7 @@ export function watchVerdicts(world: World, operator: Operator): void {
   };
   const look = () => {
     scheduler.after(LOOK_MS, look);
-    const [cluster] = clients.areIdle ? [] : (operator.fleet?.snapshot().clusters ?? []);
+    const [cluster] = clients.areIdle ? [] : (operator.fleet?.clusterViews() ?? []);
     if (cluster !== undefined) story.count(`verdicts ${cluster.health.level}`);
     if (cluster === undefined || !isWrong(cluster)) return void (wrong = null);
     const { level, headline, detail } = cluster.health;

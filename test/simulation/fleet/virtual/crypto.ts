@@ -1,10 +1,14 @@
 /** Random numbers from the seed, and WebCrypto in the seed's order. Keys and signatures stay truly random. */
 import crypto from 'node:crypto';
-import { type AnyFunction, functionOf, type Runtime } from './runtime.ts';
+import { type AnyFunction, functionOf } from './redirect.ts';
+import type { Runtime } from './runtime.ts';
 
 export function replaceCrypto(runtime: Runtime): void {
   const { random } = runtime;
-  const randomBytes = (size: number) => Buffer.from(Array.from({ length: size }, () => random.integer(0, 255)));
+  const randomBytes = (size: number) =>
+    runtime.isOutside()
+      ? crypto.randomFillSync(Buffer.alloc(size))
+      : Buffer.from(Array.from({ length: size }, () => random.integer(0, 255)));
   runtime.replace(Math, { random: () => random.next() });
   runtime.replace(crypto, {
     randomBytes,
@@ -21,6 +25,8 @@ export function replaceCrypto(runtime: Runtime): void {
   const { subtle } = crypto.webcrypto;
   for (const name of ['generateKey', 'importKey', 'exportKey', 'sign', 'verify', 'digest']) {
     const real = functionOf(subtle, name).bind(subtle);
-    runtime.replace(subtle, { [name]: (...given: unknown[]) => runtime.inTurn(() => real(...given)) });
+    runtime.replace(subtle, {
+      [name]: (...given: unknown[]) => (runtime.isOutside() ? real(...given) : runtime.inTurn(() => real(...given))),
+    });
   }
 }

@@ -4,7 +4,8 @@
  */
 import fs from 'node:fs';
 import promises from 'node:fs/promises';
-import { type AnyFunction, functionOf, type Runtime } from './runtime.ts';
+import { type AnyFunction, functionOf } from './redirect.ts';
+import type { Runtime } from './runtime.ts';
 
 const BY_PATH = 'readFile writeFile readdir mkdir mkdtemp rename rm stat lstat link chmod copyFile'.split(' ');
 

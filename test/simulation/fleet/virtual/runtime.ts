@@ -8,15 +8,12 @@ export interface Runtime {
   readonly after: (delayMs: number, run: () => void) => void;
   /** Does real work as an event of its own. No other event runs until the work has ended. */
   readonly inTurn: <T>(work: () => T | Promise<T>) => Promise<T>;
+  /** Like `inTurn`, but the work draws nothing from the seed, so it makes no difference whether a cache answers. */
+  readonly outside: <T>(work: () => Promise<T>) => Promise<T>;
+  readonly isOutside: () => boolean;
   /** false: the caller is the simulator, or whatever runs it. */
   readonly isInProcess: () => boolean;
   /** Sets properties of `target` until the simulation ends. */
   readonly replace: (target: object, replacements: Readonly<Record<string, unknown>>) => void;
   readonly atEnd: (undo: () => void) => void;
-}
-
-export type AnyFunction = (...given: unknown[]) => unknown;
-
-export function functionOf(target: object, name: string): AnyFunction {
-  return Reflect.get(target, name) as AnyFunction;
 }

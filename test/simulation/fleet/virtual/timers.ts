@@ -1,6 +1,7 @@
 /** Node's timers and clocks in virtual time. */
 import timers from 'node:timers/promises';
-import type { AnyFunction, Runtime } from './runtime.ts';
+import { type AnyFunction, functionOf } from './redirect.ts';
+import type { Runtime } from './runtime.ts';
 
 /** What `Date.now` says when a seed begins. */
 export const BEGIN_UNIX_MS = Date.UTC(2030, 0, 1);
@@ -42,8 +43,8 @@ class Timer {
 
 export function replaceTimers(runtime: Runtime): void {
   const start = (delayMs: number | undefined, run: () => void) => new Timer(runtime, Math.max(1, delayMs || 1), run);
-  const clearing = (real: (timer: never) => void) => (timer: unknown) =>
-    timer instanceof Timer ? timer.close() : real(timer as never);
+  const clearing = (name: string) => (timer: unknown) =>
+    timer instanceof Timer ? timer.close() : functionOf(globalThis, name)(timer);
   runtime.replace(globalThis, {
     setTimeout: (run: AnyFunction, delayMs?: number, ...given: unknown[]) => start(delayMs, () => run(...given)),
     setImmediate: (run: AnyFunction, ...given: unknown[]) => new Timer(runtime, 0, () => run(...given)),
@@ -54,9 +55,9 @@ export function replaceTimers(runtime: Runtime): void {
       });
       return timer;
     },
-    clearTimeout: clearing(clearTimeout),
-    clearInterval: clearing(clearInterval),
-    clearImmediate: clearing(clearImmediate),
+    clearTimeout: clearing('clearTimeout'),
+    clearInterval: clearing('clearInterval'),
+    clearImmediate: clearing('clearImmediate'),
   });
   runtime.replace(timers, {
     setTimeout: sleep,

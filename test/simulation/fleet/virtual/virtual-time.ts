@@ -5,14 +5,14 @@
  * It replaces globals: only one may be installed in a thread, and nothing else should run there meanwhile.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { syncBuiltinESMExports } from 'node:module';
 import type { Scheduler } from '../../../../cluster-node/simulator/scheduler.ts';
 import { replaceCrypto } from './crypto.ts';
 import { replaceFiles } from './files.ts';
+import { functionOf, redirect } from './redirect.ts';
 import type { Runtime } from './runtime.ts';
 import { replaceTimers } from './timers.ts';
 
-const realImmediate = setImmediate;
+const realImmediate = functionOf(globalThis, 'setImmediate');
 /** Node settles promises between two immediates, and queueing many at once saves turns of its event loop. */
 const EVENTS_PER_TURN = 64;
 const WORK_MS = 0.02;
@@ -43,6 +43,25 @@ export function inWorld<T>(work: () => T): T {
   return current.run(undefined, work);
 }
 
+let installed: Runtime | null = null;
+
+export function currentRuntime(): Runtime {
+  if (installed === null) throw new Error('no seed runs');
+  return installed;
+}
+
+/** Returns a function that gives the running seed's own value. */
+export function ofEachSeed<T>(create: (runtime: Runtime) => T): () => T {
+  let last: { readonly runtime: Runtime; readonly value: T } | undefined;
+  return () => {
+    const runtime = currentRuntime();
+    if (last?.runtime !== runtime) last = { runtime, value: create(runtime) };
+    return last.value;
+  };
+}
+
+const OUTSIDE = new VirtualProcess();
+
 export class VirtualTime {
   readonly scheduler: Scheduler;
   readonly #undo: (() => void)[] = [];
@@ -56,20 +75,23 @@ export class VirtualTime {
       random: scheduler.stream(RANDOM_STREAM),
       after: (delayMs, run) => this.#after(delayMs, run),
       inTurn: (work) => this.#inTurn(work),
+      outside: (work) => this.#inTurn(() => OUTSIDE.run(work)),
+      isOutside: () => current.getStore() === OUTSIDE,
       isInProcess: () => current.getStore() !== undefined,
-      replace: (target, replacements) => this.#replace(target, replacements),
+      replace: (target, replacements) =>
+        this.#undo.push(...Object.entries(replacements).map(([name, to]) => redirect(target, name, to))),
       atEnd: (undo) => this.#undo.push(undo),
     };
+    installed = runtime;
+    runtime.atEnd(() => (installed = null));
     replaceTimers(runtime);
     replaceFiles(runtime);
     replaceCrypto(runtime);
-    syncBuiltinESMExports();
   }
 
   /** Gives the thread its real timers back. */
   restore(): void {
     for (const undo of this.#undo.splice(0).reverse()) undo();
-    syncBuiltinESMExports();
   }
 
   /** Like the scheduler's, but promises settle after each event. Rejects with what an event throws. */
@@ -130,15 +152,5 @@ export class VirtualTime {
       }
     });
     return promise;
-  }
-
-  #replace(target: object, replacements: Readonly<Record<string, unknown>>): void {
-    for (const [name, value] of Object.entries(replacements)) {
-      const before = Object.getOwnPropertyDescriptor(target, name);
-      Object.defineProperty(target, name, { value, configurable: true, writable: true, enumerable: true });
-      this.#undo.push(() =>
-        before ? Object.defineProperty(target, name, before) : Reflect.deleteProperty(target, name),
-      );
-    }
   }
 }
