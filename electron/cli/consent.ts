@@ -1,6 +1,6 @@
 /** The one way to ask before a change: a question at a terminal, an option in a script. */
 import type { ClusterView, Failure } from '../contract/model.ts';
-import type { Remedy } from '../contract/remedies.ts';
+import type { Preview } from '../contract/preview.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { again, type OtherOptions } from './again.ts';
 import { CommandFailure, Declined, type GlobalOptions, note, OnlyShown, printResult, UsageError } from './context.ts';
@@ -86,15 +86,6 @@ async function saysYes({ what = '', names = [], question }: Matter): Promise<boo
 export function refuseOtherName({ confirm }: Consent, name: string): void {
   if (confirm !== undefined && confirm !== name)
     throw new UsageError(`--confirm says "${confirm}", not "${name}". Nothing was changed.`);
-}
-
-interface Preview {
-  readonly title: string;
-  /** The steps, in order. */
-  readonly runs: readonly string[];
-  readonly warnings: readonly string[];
-  readonly refusals: readonly string[];
-  readonly remedies?: readonly Remedy[] | undefined;
 }
 
 /** Like `agree`, for a change with steps. `more`: lines after them. Throws CommandFailure with all refusals. */

@@ -4,7 +4,7 @@ import { clientSchema } from '../../cluster-node/contract/client-calls.ts';
 import { call } from './call.ts';
 import { changeSchema, keySchema, prefixSchema, readingSchema } from './kv.ts';
 import { clusterIdSchema, nameSchema } from './model.ts';
-import { remediesSchema } from './remedies.ts';
+import { previewSchema } from './preview.ts';
 
 /** The name of the user that authentication needs, and of the role that may do everything. */
 export const ROOT = 'root';
@@ -65,13 +65,7 @@ const callerSchema = z.object({
 });
 export type JudgedCaller = z.infer<typeof callerSchema>;
 
-const accessPreviewSchema = z.object({
-  title: z.string(),
-  /** The steps, in order. */
-  runs: z.array(z.string()),
-  warnings: z.array(z.string()),
-  refusals: z.array(z.string()),
-  remedies: remediesSchema,
+const accessPreviewSchema = previewSchema.extend({
   /** Those who called in the last hour and whom the change concerns, the refused first. */
   callers: z.array(callerSchema),
 });

@@ -7,7 +7,7 @@ import { call } from './call.ts';
 import { consentSchema } from './consent.ts';
 import { clusterIdSchema, faultIdSchema, nodeIdSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
-import { remediesSchema } from './remedies.ts';
+import { objectionsSchema } from './preview.ts';
 
 const lease = { clusterId: clusterIdSchema, ttlMs: settingSchema(faultTtl) };
 const nodeIds = z.array(nodeIdSchema).min(1).max(31);
@@ -69,12 +69,8 @@ const quorumFiguresSchema = z.object({
 });
 
 /** What an action would do, computed from the latest observations, and again when the action runs. */
-export const consequenceSchema = z.object({
+export const consequenceSchema = objectionsSchema.extend({
   words: actionWordsSchema,
-  /** Why the action is refused, one sentence each. Empty: it is allowed. */
-  refusals: z.array(z.string()),
-  warnings: z.array(z.string()),
-  remedies: remediesSchema,
   /** What it mends, in one sentence. */
   result: z.string().optional(),
   /** What will run on which host. */

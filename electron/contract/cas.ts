@@ -7,7 +7,7 @@ import { revokedSchema } from '../../cluster-node/contract/trust.ts';
 import { call } from './call.ts';
 import { clusterIdSchema, nameSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
-import { remediesSchema } from './remedies.ts';
+import { previewSchema } from './preview.ts';
 import { decodeText } from './text-file.ts';
 
 export const CERTIFICATE_FILE_BYTES = 200_000;
@@ -69,15 +69,6 @@ export type TrustChange = z.infer<typeof trustChangeSchema>;
 const questionSchema = z.object({ clusterId: clusterIdSchema, change: trustChangeSchema });
 export type TrustQuestion = z.infer<typeof questionSchema>;
 
-const trustPreviewSchema = z.object({
-  title: z.string(),
-  runs: z.array(z.string()),
-  warnings: z.array(z.string()),
-  refusals: z.array(z.string()),
-  remedies: remediesSchema,
-});
-export type TrustPreview = z.infer<typeof trustPreviewSchema>;
-
 export const keyTypes = ['ec', 'rsa'] as const;
 const requestSchema = z.object({
   name: nameSchema,
@@ -108,7 +99,7 @@ export const caCalls = {
   /** From this computer's files. It needs no node. */
   ofCluster: call.input(clusterSchema).output(clusterTrustSchema),
   /** Changes nothing. */
-  preview: call.input(questionSchema).output(trustPreviewSchema),
+  preview: call.input(questionSchema).output(previewSchema),
   /** Brings the change to the running nodes. It needs no quorum, and leaves out hosts that do not answer. */
   change: call.input(questionSchema.extend({ why: z.string().max(500).nullable() })).output(startedSchema),
 };

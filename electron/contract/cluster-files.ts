@@ -6,7 +6,7 @@ import { clusterPlanSchema } from './clusters.ts';
 import { membersPreviewSchema } from './members.ts';
 import { clusterIdSchema, hostViewSchema, nameSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
-import { remediesSchema } from './remedies.ts';
+import { objectionsSchema } from './preview.ts';
 
 const givenFileSchema = z.object({
   text: z.string().max(MAX_CLUSTER_FILE_CHARACTERS),
@@ -25,7 +25,7 @@ export type FileStep = z.infer<typeof fileStepSchema>;
 const secretFileSchema = z.object({ path: z.string(), goesTo: z.string() });
 export type SecretFile = z.infer<typeof secretFileSchema>;
 
-const filePlanSchema = z.object({
+const filePlanSchema = objectionsSchema.extend({
   name: nameSchema,
   /** null: the cluster does not exist yet. */
   clusterId: clusterIdSchema.nullable(),
@@ -42,9 +42,6 @@ const filePlanSchema = z.object({
   stopsWrites: z.boolean(),
   /** What a cluster on the file's hosts survives. */
   survival: clusterPlanSchema.shape.survival,
-  refusals: z.array(z.string()),
-  warnings: z.array(z.string()),
-  remedies: remediesSchema,
   /** Identifies the plan. null when there are refusals. */
   hash: z.string().nullable(),
 });

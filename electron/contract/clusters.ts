@@ -19,12 +19,12 @@ import { membersChangeSchema, membersPreviewSchema } from './members.ts';
 import { clusterIdSchema, folderSchema, hostIdSchema, nameSchema, placeSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
 import { hostPlanSchema } from './plan.ts';
-import { remediesSchema } from './remedies.ts';
+import { objectionsSchema } from './preview.ts';
 import { seriesBatchSchema } from './series.ts';
 import { settingsChangeSchema } from './settings.ts';
 import { survivalSchema } from './survival.ts';
 
-export const clusterPlanSchema = z.object({
+export const clusterPlanSchema = objectionsSchema.extend({
   name: nameSchema,
   members: z.array(
     z.object({
@@ -39,11 +39,8 @@ export const clusterPlanSchema = z.object({
   ),
   /** What will be installed on the hosts, one line each. */
   puts: z.array(z.string()),
-  refusals: z.array(z.string()),
-  warnings: z.array(z.string()),
   /** With all nodes working. Risks are among the warnings too. Missing: the hosts have no labels. */
   survival: z.array(survivalSchema).optional(),
-  remedies: remediesSchema,
   /** Identifies the plan: a hash of the hosts' observed and desired state. null when there are refusals. */
   hash: z.string().nullable(),
   /** Empty when there are refusals. Hosts are changed in parallel, but running nodes are restarted one at a time. */

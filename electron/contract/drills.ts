@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { call } from './call.ts';
 import { clusterIdSchema, operationIdSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
-import { remediesSchema } from './remedies.ts';
+import { objectionsSchema } from './preview.ts';
 
 export const MAX_SEED = 0xffffffff;
 export const MAX_DRILL_CHARACTERS = 100_000;
@@ -103,7 +103,7 @@ const grammarSchema = z.object({
 export type DrillGrammar = z.infer<typeof grammarSchema>;
 
 /** What a drill would do to a cluster now. */
-const drillPreviewSchema = z.object({
+const drillPreviewSchema = objectionsSchema.extend({
   name: z.string(),
   about: z.string(),
   steps: z.array(z.string()),
@@ -112,12 +112,8 @@ const drillPreviewSchema = z.object({
   expects: z.array(z.string()),
   latencies: latenciesSchema.optional(),
   aborts: z.array(z.string()),
-  /** Why it is refused. Empty: it may run. */
-  refusals: z.array(z.string()),
-  warnings: z.array(z.string()),
   /** The refusals that are about one step, with its line in the file. */
   refusedLines: z.array(z.object({ line: z.number().int(), message: z.string() })).optional(),
-  remedies: remediesSchema,
   /** Says which step takes the quorum, so that it needs `mayStopWrites`. null: none does. */
   stopsWrites: z.string().nullable(),
   /** Says which step deletes a node, so that it needs `confirmName`. null: none does. */

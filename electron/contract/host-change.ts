@@ -6,6 +6,7 @@ import { consentSchema } from './consent.ts';
 import { networkChangeSchema } from './host-network.ts';
 import { givenJumpsSchema, hostAuthSchema, transportSchema } from './login.ts';
 import { hostAddressSchema, hostIdSchema, hostViewSchema, operationIdSchema } from './model.ts';
+import { previewSchema } from './preview.ts';
 import { remediesSchema } from './remedies.ts';
 
 const { name, port, user } = hostAddressSchema.shape;
@@ -31,16 +32,7 @@ export const hostChangeSchema = z.object({
 });
 export type HostChange = z.infer<typeof hostChangeSchema>;
 
-export const hostChangePreviewSchema = z.object({
-  /** Such as "Reach db3 at 192.0.2.19". */
-  title: z.string(),
-  /** Steps in their order. */
-  runs: z.array(z.string()),
-  warnings: z.array(z.string()),
-  /** Why the change is refused. Empty: it is allowed. */
-  refusals: z.array(z.string()),
-  /** For the refusals if there are any, otherwise for the warnings. */
-  remedies: remediesSchema,
+export const hostChangePreviewSchema = previewSchema.extend({
   /** Writes stop while the change is made. */
   stopsWrites: z.boolean(),
   /** Absent: the engine is of an earlier release. */

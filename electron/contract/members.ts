@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { consentSchema } from './consent.ts';
 import { clusterIdSchema, folderSchema, hostIdSchema, nodeIdSchema } from './model.ts';
-import { remediesSchema } from './remedies.ts';
+import { previewSchema } from './preview.ts';
 import { survivalSchema } from './survival.ts';
 
 const portSchema = z.number().int().min(1).max(65535).nullable();
@@ -44,14 +44,7 @@ const quorumAtSchema = z.object({
 });
 export type QuorumAt = z.infer<typeof quorumAtSchema>;
 
-export const membersPreviewSchema = z.object({
-  title: z.string(),
-  /** Why the change is refused. */
-  refusals: z.array(z.string()),
-  warnings: z.array(z.string()),
-  remedies: remediesSchema,
-  /** Steps in their order. */
-  runs: z.array(z.string()),
+export const membersPreviewSchema = previewSchema.extend({
   quorums: z.array(quorumAtSchema),
   /** After the change. Risks are among the warnings too. Missing: the hosts have no labels. */
   survival: z.array(survivalSchema).optional(),

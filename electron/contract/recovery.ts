@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { call } from './call.ts';
 import { clusterIdSchema, nameSchema, nodeIdSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
-import { remediesSchema } from './remedies.ts';
+import { previewSchema } from './preview.ts';
 
 const count = z.number().int().min(0);
 
@@ -56,16 +56,10 @@ const recoveryConsentSchema = z.object({
 });
 export type RecoveryConsent = z.infer<typeof recoveryConsentSchema>;
 
-const recoveryPreviewSchema = z.object({
-  title: z.string(),
+const recoveryPreviewSchema = previewSchema.extend({
   nodes: z.array(recoveredNodeSchema),
   /** null: the recovery is refused, or an interrupted one is continued. */
   account: lossAccountSchema.nullable(),
-  /** The steps, in order. */
-  runs: z.array(z.string()),
-  warnings: z.array(z.string()),
-  refusals: z.array(z.string()),
-  remedies: remediesSchema,
   /** Nothing is left of the present generation, so the recovery requires `acceptLoss`. */
   losesAll: z.boolean(),
   /** A running node has more than the disks. If saving that fails, the recovery goes on only with `acceptLoss`. */

@@ -4,7 +4,7 @@ import { backupContentSchema, localPathSchema, revisionBumpSchema, USUAL_REVISIO
 import { call } from './call.ts';
 import { clusterIdSchema, nodeIdSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
-import { remediesSchema } from './remedies.ts';
+import { previewSchema } from './preview.ts';
 
 const generationSchema = z.number().int().min(1).max(1_000_000);
 
@@ -43,15 +43,9 @@ const restoreConsentSchema = z.object({
 });
 export type RestoreConsent = z.infer<typeof restoreConsentSchema>;
 
-const restorePreviewSchema = z.object({
-  title: z.string(),
+const restorePreviewSchema = previewSchema.extend({
   /** What is restored and what that changes, as sentences. */
   facts: z.array(z.string()),
-  /** The steps, in order. */
-  runs: z.array(z.string()),
-  warnings: z.array(z.string()),
-  refusals: z.array(z.string()),
-  remedies: remediesSchema,
   /** null: the source is no file. */
   backup: backupContentSchema.nullable(),
   /** The age of the data. A file without a date counts from its last change. null: unknown. */

@@ -5,7 +5,7 @@ import type { Remedy } from '../../contract/remedies.ts';
 import { FailureError } from '../failures/failure.ts';
 import { objections, textOf } from '../status/advice.ts';
 import { orderInTheWay } from '../status/unfinished-order.ts';
-import type { Accepted, Change, Looking, Plan, RunnerContext } from './change.ts';
+import type { Accepted, Change, Looking, Plan, RunnerContext, Step } from './change.ts';
 import { conflictRefusals, isConflict, refuseBeside, refuseConflict } from './conflicts.ts';
 import { consentOf, refuseOutdated } from './consent.ts';
 
@@ -41,8 +41,17 @@ export async function planChange<Order, Facts, Context extends RunnerContext>(
 
 /** The fields that all previews have. */
 export function previewOfPlan<Context extends RunnerContext>(plan: Plan<Context>) {
-  const steps = plan.steps.flatMap(({ says }) => says ?? []);
-  return { title: plan.title, ...objections(plan.refusals ?? [], plan.warnings ?? []), steps, consent: plan.consent };
+  const { title, refusals = [], warnings = [], consent } = plan;
+  return { title, runs: runsOf(plan), ...objections(refusals, warnings), consent };
+}
+
+/** A plan's steps as every preview shows them. */
+export function runsOf({
+  steps,
+}: {
+  readonly steps: readonly Pick<Step<RunnerContext>, 'says' | 'isDone'>[];
+}): string[] {
+  return steps.flatMap(({ says = [], isDone }) => (isDone ? [] : says));
 }
 
 /**

@@ -90,6 +90,8 @@ export interface Step<Context extends RunnerContext> {
   readonly says?: string | readonly string[];
   /** Likewise, for a preview that lists them by host. */
   readonly saysOnHosts?: readonly { readonly host: string; readonly what: string }[];
+  /** The facts show that an earlier run has done it, so the preview leaves it out. It still runs, and checks that itself. */
+  readonly isDone?: boolean;
   /** Its rows in the operation. They are announced before the first step, and `run` fills them. */
   readonly rows?: readonly StepName[];
   /** It stops this node first. The runner holds that to the consent and takes the nodes' lock (`stop-voter.ts`). */

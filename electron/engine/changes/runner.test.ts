@@ -138,7 +138,7 @@ describe('steps', () => {
     const rows = (name: string) => [{ hostId: null, host: null, step: name }];
     const steps = [step('a', 'none', { says: 'Look.', rows: rows('A') }), step('b', 'none', { rows: rows('B') })];
     const { plan } = await planChange(parts, change, { order: { steps, warnings: ['Slow.'] } });
-    expect(previewOfPlan(plan)).toMatchObject({ steps: ['Look.'], warnings: ['Slow.'], refusals: [] });
+    expect(previewOfPlan(plan)).toMatchObject({ runs: ['Look.'], warnings: ['Slow.'], refusals: [] });
     expect(cluster.happened).toEqual([]);
     expect((await run({ steps })).steps.map((one) => one.step)).toEqual(['A', 'B']);
   });

@@ -62,9 +62,8 @@ export async function previewMembers(
   askedBy?: string,
 ): Promise<MembersPreview> {
   const { facts, plan } = await planChange(parts, membersChanges[order.kind], { order, askedBy });
-  const { steps: runs, ...shown } = previewOfPlan(plan);
   const { quorums, survival, stopsWrites } = consequencesOf(facts);
-  return { ...shown, ...(survival.length > 0 && { survival }), runs, quorums, stopsWrites };
+  return { ...previewOfPlan(plan), ...(survival.length > 0 && { survival }), quorums, stopsWrites };
 }
 
 export type MembersRequest = Accepted & { readonly change: MembersChange };

@@ -71,12 +71,10 @@ export const recovery: SlowChange<Order, RecoveryFacts, ProvisioningParts> = {
 export function previewOf(facts: RecoveryFacts): RecoveryPreview {
   const { continues, nodes, refusals, losesAll } = verdictOf(facts);
   const wish = { clusterId: facts.cluster.clusterId, without: [...facts.without] };
-  const { steps: runs, ...planned } = previewOfPlan(recovery.plan(wish, facts));
   return {
-    ...planned,
+    ...previewOfPlan(recovery.plan(wish, facts)),
     nodes,
     account: continues || refusals.length > 0 ? null : accountOf(facts),
-    runs,
     losesAll,
     savesMemory: !continues && facts.toRescue !== null,
     consent: consentOf(facts, continues),

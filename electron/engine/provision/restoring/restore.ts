@@ -66,7 +66,7 @@ export const restore: Change<RestoreOrder, RestoreFacts, ProvisioningParts> = {
 export function previewOf(order: RestoreOrder, facts: RestoreFacts): RestorePreview {
   const { source, keys } = facts;
   const { about, backup, ageMs } = source;
-  const { steps: runs, title, ...objections } = previewOfPlan(restore.plan(order, facts));
+  const { title, ...planned } = previewOfPlan(restore.plan(order, facts));
   const consent = consentOf(order, facts);
   const effects = [
     ...(backup === null ? [] : [sayKeys(keys)]),
@@ -79,7 +79,7 @@ export function previewOf(order: RestoreOrder, facts: RestoreFacts): RestorePrev
         facts: [about, 'This was begun before. What the cluster has acknowledged since is kept.'],
       }
     : { title, facts: [about, ...effects] };
-  return { ...said, runs, ...objections, backup, ageMs, keys, consent };
+  return { ...said, ...planned, backup, ageMs, keys, consent };
 }
 
 function consentOf(

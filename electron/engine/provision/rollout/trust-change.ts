@@ -3,7 +3,8 @@
  * an apply brings it to hosts that were left out. Nodes also tell each other what is revoked.
  */
 import { listed } from '../../../../cluster-node/contract/wording.ts';
-import type { TrustChange, TrustPreview, TrustQuestion } from '../../../contract/cas.ts';
+import type { TrustChange, TrustQuestion } from '../../../contract/cas.ts';
+import type { Preview } from '../../../contract/preview.ts';
 import { dropRevokedFiles, issuedClients } from '../../certificates/client-files.ts';
 import { EMPTY_TRUST, planTrust, type TrustPlan } from '../../certificates/client-trust.ts';
 import { noAuthorityKey } from '../../certificates/cluster-keys.ts';
@@ -79,9 +80,8 @@ export const trustChange: Change<TrustQuestion, Facts, ProvisioningParts> = {
   },
 };
 
-export async function previewTrust(parts: Looking<ProvisioningParts>, order: TrustQuestion): Promise<TrustPreview> {
-  const { steps, consent: _, ...preview } = previewOfPlan((await planChange(parts, trustChange, { order })).plan);
-  return { ...preview, runs: steps };
+export async function previewTrust(parts: Looking<ProvisioningParts>, order: TrustQuestion): Promise<Preview> {
+  return previewOfPlan((await planChange(parts, trustChange, { order })).plan);
 }
 
 function refusalsOf({ cluster: { name }, authority, earlier }: Facts): readonly Advice[] {

@@ -1,0 +1,19 @@
+/** What all previews share. Each adds the facts of its own change. */
+import * as z from 'zod';
+import { remediesSchema } from './remedies.ts';
+
+export const objectionsSchema = z.object({
+  /** Why the change is refused. Empty: it is allowed. */
+  refusals: z.array(z.string()),
+  warnings: z.array(z.string()),
+  remedies: remediesSchema,
+});
+
+/** A preview that was released with another form of title or steps extends only `objectionsSchema`. */
+export const previewSchema = z.object({
+  title: z.string(),
+  /** What the plan's steps do, in their order. */
+  runs: z.array(z.string()),
+  ...objectionsSchema.shape,
+});
+export type Preview = z.infer<typeof previewSchema>;
