@@ -16,10 +16,13 @@ export interface Claimant {
 }
 
 export function isConflict({ cluster, hostId, conflictsWith, askedBy }: Claimant, other: RunningOperation): boolean {
-  const isReserved = other.reserves?.some((id) => id === cluster.clusterId || id === hostId) === true;
-  const isOnCluster = other.clusterId === cluster.clusterId || isReserved;
+  const isOnCluster = worksOn(other, [cluster.clusterId, hostId]);
   const isSameCluster = other.kind === 'labDown' ? cluster.origin === 'lab' : isOnCluster;
   return isSameCluster && other.operationId !== askedBy && (conflictsWith?.(other) ?? true);
+}
+
+function worksOn({ clusterId, reserves = [] }: RunningOperation, ids: readonly (string | undefined)[]): boolean {
+  return [clusterId, ...reserves].some((id) => id !== null && ids.includes(id));
 }
 
 /** The oldest running operation that is in the way. */
@@ -46,9 +49,13 @@ export function refuseConflict(operations: Pick<Operations, 'running'>, claimant
   });
 }
 
-/** Throws FailureError `busy` if a running operation has reserved one of the hosts. */
-export function refuseReservedHosts(operations: Pick<Operations, 'running'>, hostIds: readonly string[]): void {
-  const other = operations.running().find(({ reserves }) => reserves?.some((id) => hostIds.includes(id)));
+/** Throws FailureError `busy` if an operation runs on one of these hosts or clusters, or is of one of the `kinds`. */
+export function refuseWorkOn(
+  operations: Pick<Operations, 'running'>,
+  ids: readonly string[],
+  kinds: readonly Operation['kind'][] = [],
+): void {
+  const other = operations.running().find((one) => worksOn(one, ids) || kinds.includes(one.kind));
   if (other === undefined) return;
   throw new FailureError({
     kind: 'busy',

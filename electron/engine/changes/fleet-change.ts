@@ -8,7 +8,8 @@ import { objections } from '../status/advice.ts';
 import type { StoredCluster } from '../store/records.ts';
 import { refusedBy } from './admission.ts';
 import type { Accepted, ClaimPlace, OuterLock, Plan, RunnerContext, Step } from './change.ts';
-import { conflictRefusals, refuseReservedHosts } from './conflicts.ts';
+import { conflictRefusals, refuseWorkOn } from './conflicts.ts';
+import { runSteps } from './run-steps.ts';
 
 export interface FleetContext extends Pick<RunnerContext, 'operations' | 'audit' | 'log'> {
   /** Contacts no host. */
@@ -25,6 +26,8 @@ export interface FleetChange<Order, Facts, Context extends FleetContext> {
 
 export interface FleetPlan<Context extends FleetContext>
   extends Pick<Plan<RunnerContext>, 'kind' | 'title' | 'refusals' | 'obstacle'> {
+  /** Its kind in the audit log, if that is another one. */
+  readonly auditKind?: string;
   /** No other change of these hosts runs beside it. */
   readonly hostIds?: readonly string[];
   /** The cluster of its parts, if that exists already. No other change of it runs beside them. */
@@ -34,7 +37,7 @@ export interface FleetPlan<Context extends FleetContext>
   readonly outcome: (work: FleetWork<Context>) => string;
 }
 
-export interface FleetStep<Context extends FleetContext> extends Pick<Step<RunnerContext>, 'title' | 'rows'> {
+export interface FleetStep<Context extends FleetContext> extends Pick<Step<RunnerContext>, 'title' | 'says' | 'rows'> {
   /** An error ends the change. */
   readonly run: (work: FleetWork<Context>) => unknown;
 }
@@ -54,21 +57,18 @@ export async function beginFleetChange<
   Context extends FleetContext,
 >(parts: Context, change: FleetChange<Order, Facts, Context>, order: Order): Promise<Operation> {
   const plan = change.plan(order, await change.observe(parts, order));
-  const { kind, title, hostIds = [], cluster } = plan;
+  const { kind, auditKind = kind, title, hostIds = [], cluster, steps } = plan;
   const { why } = order;
+  const entry = { kind: auditKind, title, cluster: null, why, plan: null };
   admit(parts, plan);
   return parts.operations.begin(
     { kind, title, reserves: [...hostIds, ...(cluster ? [cluster.clusterId] : [])] },
     (run) =>
-      parts.audit.of({ operationId: run.operationId, kind, title, cluster: null, why, plan: null }, async (log) => {
+      parts.audit.of({ ...entry, operationId: run.operationId }, async (log) => {
         const outer = parts.newLock(title, { run, log });
         const work = { parts, run, why, asPart: { askedBy: run.operationId, outer, why } };
-        run.announce(plan.steps.flatMap(({ rows = [] }) => rows));
         try {
-          for (const step of plan.steps) {
-            parts.log.debug({ cluster: cluster?.name, change: change.name, step: step.title }, 'step of a change');
-            await step.run(work);
-          }
+          await runSteps(work, { change: change.name, cluster: cluster?.name, steps }, (step) => step.run(work));
           return plan.outcome(work);
         } finally {
           await outer.release();
@@ -82,7 +82,7 @@ function admit<Context extends FleetContext>({ operations }: Context, plan: Flee
   const { refusals = [], hostIds = [], cluster, obstacle } = plan;
   const reasons = refusals.length === 0 && cluster ? conflictRefusals(operations, { cluster }) : refusals;
   if (reasons.length > 0) throw refusedBy(objections(reasons, []));
-  refuseReservedHosts(operations, hostIds);
+  refuseWorkOn(operations, hostIds);
   if (obstacle) throw obstacle;
 }
 

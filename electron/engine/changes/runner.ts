@@ -11,6 +11,7 @@ import { asSentence } from '../status/wording.ts';
 import { admit, planChange, type Request } from './admission.ts';
 import type { Change, LockNeeds, Outcome, OuterLock, Plan, RunnerContext, Step, Work } from './change.ts';
 import { consentOf, refuseOutdated } from './consent.ts';
+import { runSteps } from './run-steps.ts';
 import { stopVoter } from './stop-voter.ts';
 
 interface Admitted<Context extends RunnerContext> {
@@ -112,18 +113,11 @@ export async function carryOut<Context extends RunnerContext>(
   name: string,
   plan: Plan<Context>,
 ): Promise<Outcome> {
-  const { parts, cluster, run } = work;
+  const { cluster, run } = work;
   let done: string | undefined;
   let isChanging = false;
-  parts.log.debug(
-    { cluster: cluster.name, change: name, steps: plan.steps.map(({ title }) => title) },
-    'plan of a change',
-  );
-  run.announce(plan.steps.flatMap(({ rows = [] }) => rows));
   try {
-    for (const step of plan.steps) {
-      if (step.applies?.(work) === false) continue;
-      parts.log.debug({ cluster: cluster.name, change: name, step: step.title }, 'step of a change');
+    await runSteps(work, { change: name, cluster: cluster.name, steps: plan.steps }, async (step) => {
       if (step.risk !== 'none') {
         run.signal.throwIfAborted();
         if (!isChanging) await beforeFirstChange(work, plan);
@@ -132,7 +126,7 @@ export async function carryOut<Context extends RunnerContext>(
       }
       await runStep(work, plan, step);
       done = typeof step.done === 'function' ? step.done(work) : (step.done ?? done);
-    }
+    });
     return await plan.outcome(work);
   } catch (error) {
     const wayOn = done !== undefined && (typeof plan.wayOn === 'function' ? plan.wayOn(work, error) : plan.wayOn);

@@ -7,6 +7,7 @@ import { existsSync } from 'node:fs';
 import type { z } from 'zod';
 import type { labStatusSchema } from '../../contract/lab.ts';
 import type { Operation } from '../../contract/model.ts';
+import { refuseWorkOn } from '../changes/conflicts.ts';
 import { resultOf, runChange } from '../changes/runner.ts';
 import { hostObstacle } from '../computer/system.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
@@ -51,17 +52,8 @@ export async function viewLab(parts: LabParts): Promise<z.infer<typeof labStatus
 /** Throws FailureError `noLab` on other systems than Linux, and `busy` while an operation runs on the lab or its clusters. */
 function refuseUnlessReady(parts: LabParts): void {
   if (hostObstacle !== null) throw new FailureError({ kind: 'noLab', ...hostObstacle });
-  const { operations, store } = parts;
-  const ofLab = new Set(store.listClusters().flatMap((one) => (one.origin === 'lab' ? one.clusterId : [])));
-  const running = operations
-    .running()
-    .find((one) => one.kind === 'labUp' || one.kind === 'labDown' || ofLab.has(one.clusterId ?? ''));
-  if (!running) return;
-  throw new FailureError({
-    kind: 'busy',
-    message: `An operation is running on the hosts on this computer: ${running.title}.`,
-    nextStep: 'Wait until that has ended.',
-  });
+  const ofLab = parts.store.listClusters().flatMap((one) => (one.origin === 'lab' ? one.clusterId : []));
+  refuseWorkOn(parts.operations, ofLab, ['labUp', 'labDown']);
 }
 
 export function beginLabUp(parts: LabParts, hosts: number): Operation {
