@@ -5,8 +5,9 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { type ComponentProps, type ReactNode, useId, useReducer, useState } from 'react';
 import type { Failure } from '../../electron/contract/model.ts';
+import type { StepsOrder } from '../../electron/contract/planned-steps.ts';
 import { isRunning, useOperation } from '../live/operations.ts';
-import { delayed } from '../state/calls.ts';
+import { calls, delayed } from '../state/calls.ts';
 import { failureOf } from '../state/failure.ts';
 import { Busy } from '../ui/busy.tsx';
 import type { Button } from '../ui/button.tsx';
@@ -14,6 +15,7 @@ import { CheckField } from '../ui/check-field.tsx';
 import { Dialog, type DialogButton } from '../ui/dialog.tsx';
 import { FailureNote } from '../ui/failure-note.tsx';
 import { TextField, useField } from '../ui/field.tsx';
+import { InOrder } from './in-order.tsx';
 import { type NamedChange, useChange } from './late-failures.ts';
 import { StartedOperation } from './operation-progress.tsx';
 
@@ -75,6 +77,8 @@ interface Props<Order, Shown, Result> extends Terms {
   /** What the form asks for. null: a field is missing or wrong. */
   readonly order: Order | null;
   readonly preview?: Previewing<NoInfer<Order>, Shown>;
+  /** In place of `preview`, for a change that has only its steps to show. */
+  readonly steps?: (order: NoInfer<Order>) => StepsOrder;
 
   /** A result with an `operationId` is followed to its end. Without that or `renderResult`, the dialog closes. */
   readonly run: (order: Order, agreed: Agreed<Shown>) => Promise<Result>;
@@ -244,6 +248,7 @@ export function ChangeDialog<Order, Result, Shown = undefined>(props: Props<Orde
         <FailureNote failure={asked.error} />
         {sending.error === null && wayOut}
         {shown !== undefined && !stop && preview?.render(shown)}
+        {props.steps && order !== null && terms.mayRun !== false && <PlannedSteps order={props.steps(order)} />}
         {isPending && props.progress}
         {terms.asksWhy && isPossible && !stop && <WhyField {...why} />}
       </div>
@@ -281,6 +286,12 @@ function usePreviewOf<Order, Shown>(
   return { shown, error, isOutdated: isPlaceholderData, isBusy: enabled && isWanted && !error && shown === undefined };
 }
 
+/** Shows nothing for an order that cannot be planned. Running it says why. */
+function PlannedSteps({ order }: { order: StepsOrder }) {
+  const { data } = useQuery(calls.plans.steps.queryOptions({ input: order, placeholderData: keepPreviousData }));
+  return <InOrder runs={data?.runs} />;
+}
+
 /** The ticks and the typed name. They count only for the `subject` and the terms for which they were given. */
 function useConsent({ accept = [], confirm }: Terms, subject: string) {
   const blank = { subject, typed: '', ticked: [] as string[] };
@@ -315,7 +326,7 @@ function useConsent({ accept = [], confirm }: Terms, subject: string) {
   return { typed, fields, isGiven: boxes.every(isTicked) && (!confirm || typed === confirm.name) };
 }
 
-export function WhyField(field: ReturnType<typeof useField>) {
+function WhyField(field: ReturnType<typeof useField>) {
   return (
     <TextField
       label="Reason (optional, kept in the audit)"

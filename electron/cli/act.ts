@@ -1,7 +1,7 @@
 import type { Action, Consequence } from '../contract/actions.ts';
 import type { Operation } from '../contract/model.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
-import { agree, type Consent, checkRefusals } from './consent.ts';
+import { agree, checkRefusals, type Consent, noteSteps } from './consent.ts';
 import { note } from './context.ts';
 import { follow } from './follow.ts';
 
@@ -32,10 +32,15 @@ export async function act(
 ): Promise<Operation> {
   const consequence = await client.actions.preview(action);
   checkRefusals(consequence);
+  noteSteps(given, stepsIn(consequence));
   for (const warning of consequence.warnings) note(`  note: ${warning}`);
   await agreeIfWritesStop(given, consequence, SCRIPTS_MAY.has(action.kind));
   const { operationId } = await client.actions.run({ ...action, consent: given.shown ?? consequence.consent });
   return follow(client, operationId);
+}
+
+export function stepsIn({ runs }: Pick<Consequence, 'runs'>): string[] {
+  return runs.map(({ host, what }) => `${host}: ${what}`);
 }
 
 /**

@@ -1,5 +1,6 @@
 /** The one way to ask before a change: a question at a terminal, an option in a script. */
 import type { ClusterView, Failure } from '../contract/model.ts';
+import type { StepsOrder } from '../contract/planned-steps.ts';
 import type { Preview } from '../contract/preview.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { again, type OtherOptions } from './again.ts';
@@ -98,10 +99,26 @@ export async function agreeToPreview(
   const advice = refusalsAdvise && { nextStep: 'Nothing was changed.' };
   checkRefusals(preview, { message: `${title}: ${refusals.join(' ')}`, step: 'preview', ...advice });
   const notes = [...warnings.map((warning) => `note: ${warning}`), ...hintsFor(preview)];
-  const lines = () => [`${title}:`, runs.map((line, at) => `  ${at + 1}. ${line}`), more, notes];
+  const lines = () => [`${title}:`, numbered(runs), more, notes];
   const matter: Matter = { way: 'preview', show: () => printResult(given, { preview }, lines), ...rest };
   if (isAgreed(given, matter)) note(...indented(notes));
   await agree(given, matter);
+}
+
+export function numbered(runs: readonly string[] = []): string[] {
+  return runs.map((line, at) => `  ${at + 1}. ${line}`);
+}
+
+export const readsSteps = (given: Consent) => !given.json && !isAgreed(given);
+
+/** For a command whose result is not its preview. Prints nothing with `--json`, or if an option gives consent. */
+export function noteSteps(given: Consent, runs: readonly string[] = []): void {
+  if (readsSteps(given) && runs.length > 0) note(...numbered(runs));
+}
+
+/** Like `noteSteps`. The change's own call reports a wrong order, and a console of an earlier release shows no steps. */
+export async function notePlannedSteps(given: Consent, client: EngineClient, order: StepsOrder): Promise<void> {
+  if (readsSteps(given)) noteSteps(given, (await client.plans.steps(order).catch(() => null))?.runs);
 }
 
 /** Throws CommandFailure if there are any. */

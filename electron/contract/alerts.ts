@@ -135,7 +135,7 @@ export const newReceiverSchema = z.discriminatedUnion('kind', [
 ]);
 export type NewReceiver = z.infer<typeof newReceiverSchema>;
 
-const alertChangeSchema = z.discriminatedUnion('kind', [
+export const alertChangeSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('add'), receiver: newReceiverSchema }),
   z.object({ kind: z.literal('remove'), name: z.string() }),
   /** `forMs` null ends the silence. `hostId` null: the whole cluster. */

@@ -19,7 +19,7 @@ import { membersChangeSchema, membersPreviewSchema } from './members.ts';
 import { clusterIdSchema, folderSchema, hostIdSchema, nameSchema, placeSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
 import { hostPlanSchema } from './plan.ts';
-import { objectionsSchema } from './preview.ts';
+import { objectionsSchema, previewSchema } from './preview.ts';
 import { seriesBatchSchema } from './series.ts';
 import { settingsChangeSchema } from './settings.ts';
 import { survivalSchema } from './survival.ts';
@@ -45,6 +45,8 @@ export const clusterPlanSchema = objectionsSchema.extend({
   hash: z.string().nullable(),
   /** Empty when there are refusals. Hosts are changed in parallel, but running nodes are restarted one at a time. */
   hosts: z.array(hostPlanSchema),
+  /** Missing when there are refusals, and from engines of earlier releases. */
+  runs: previewSchema.shape.runs.optional(),
   /** Number of steps on all hosts. 0: nothing to do. */
   changes: z.number().int(),
 });

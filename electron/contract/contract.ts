@@ -32,6 +32,7 @@ import { labCalls } from './lab.ts';
 import { leaseCalls } from './leases.ts';
 import { maintenanceCalls } from './maintenance.ts';
 import { operationCalls } from './operations.ts';
+import { planCalls } from './planned-steps.ts';
 import { preflightCalls } from './preflight.ts';
 import { probeCalls } from './probes.ts';
 import { promptCalls } from './prompts.ts';
@@ -48,6 +49,7 @@ export const contract = {
   maintenance: maintenanceCalls,
   prompts: promptCalls,
   clusters: clusterCalls,
+  plans: planCalls,
   clusterFiles: clusterFileCalls,
   backups: backupCalls,
   restores: restoreCalls,

@@ -13,7 +13,7 @@ const why = z.string().max(500).nullable().default(null);
 const forMs = within(turnBounds).default(DEFAULT_TURN_MS);
 const started = z.object({ operationId: operationIdSchema });
 
-const rebootSchema = z.object({
+export const rebootSchema = z.object({
   hostIds: z.array(hostIdSchema).min(1).max(1000),
   /** For `/bin/sh`, as root, before each reboot. */
   command: z
@@ -33,21 +33,18 @@ const rebootSchema = z.object({
 });
 export type RebootRequest = z.infer<typeof rebootSchema>;
 
+export const enterSchema = z.object({ hostId: hostIdSchema, forMs, waitMs: within(turnWaitBounds).default(0), why });
+export const exitSchema = z.object({
+  hostId: hostIdSchema,
+  isForced: z.boolean().default(false),
+  waitMs: within(turnWaitBounds).default(EXIT_WAIT_MS),
+  why,
+});
+
 export const maintenanceCalls = {
-  enter: call
-    .input(z.object({ hostId: hostIdSchema, forMs, waitMs: within(turnWaitBounds).default(0), why }))
-    .output(started),
+  enter: call.input(enterSchema).output(started),
   /** Waits until the host's nodes have caught up, unless `isForced`. */
-  exit: call
-    .input(
-      z.object({
-        hostId: hostIdSchema,
-        isForced: z.boolean().default(false),
-        waitMs: within(turnWaitBounds).default(EXIT_WAIT_MS),
-        why,
-      }),
-    )
-    .output(started),
+  exit: call.input(exitSchema).output(started),
   /** Continues an unfinished reboot with the same hosts and command. */
   reboot: call.input(rebootSchema).output(started),
 };

@@ -30,6 +30,7 @@ import { LiveFleet } from './live-fleet.ts';
 import { maintenanceHandlers } from './maintenance/maintenance-calls.ts';
 import { operationHandlers } from './operations/operation-calls.ts';
 import { Operations } from './operations/operations.ts';
+import { planHandlers } from './plan-calls.ts';
 import { closedPathsTo } from './preflight/new-address.ts';
 import type { ApplyContext } from './provision/apply/context.ts';
 import { Runtimes } from './provision/apply/runtimes.ts';
@@ -139,6 +140,7 @@ export function composeControl(outside: Outside) {
     },
     maintenance: maintenanceHandlers(shared),
     clusters: clusterHandlers(shared),
+    plans: planHandlers(shared),
     backups: backupHandlers({
       ...scheduled,
       fetched,

@@ -177,7 +177,7 @@ function FilePlanView({ plan }: { plan: FilePlan }) {
         </p>
       ))}
       {onHosts !== null && refusals.length === 0 && (
-        <PlanView plan={{ ...onHosts, warnings: [], remedies: [], survival: [] }} />
+        <PlanView plan={{ ...onHosts, runs: [], warnings: [], remedies: [], survival: [] }} />
       )}
     </div>
   );

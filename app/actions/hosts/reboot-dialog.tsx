@@ -29,6 +29,7 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
       mayRun={hosts.length > 0 && !hasOwn && turn.ms !== undefined && wait.ms !== undefined}
       asksWhy
       order={{ hostIds: hosts.map(({ hostId }) => hostId), forMs: turn.ms, waitMs: wait.ms, allowsDegraded }}
+      steps={(order) => ({ ...order, kind: 'reboot', command: command.trim() || null })}
       run={(order, { why }) => calls.maintenance.reboot.call({ ...order, command: command.trim() || null, why })}
     >
       <p>

@@ -11,6 +11,7 @@ import { Objections } from '../../ui/objections.tsx';
 import { ScrollRegion } from '../../ui/scroll-region.tsx';
 import { Swatch } from '../../ui/swatch.tsx';
 import { plural } from '../../words/format.ts';
+import { InOrder } from '../in-order.tsx';
 
 export function PlanView({ plan }: { plan: ClusterPlan }) {
   const [shownId, setShownId] = useState<string | null>(null);
@@ -18,10 +19,6 @@ export function PlanView({ plan }: { plan: ClusterPlan }) {
   const shown = plan.hosts.find((host) => host.hostId === shownId) ?? busiest;
   const isDone = plan.hash !== null && plan.changes === 0;
   const elsewhere = plan.remedies?.filter(({ kind }) => kind !== 'showPlan' && kind !== 'applyPlan');
-  const restarts =
-    plan.members.length < 3
-      ? 'With fewer than three nodes, writes stop while one restarts.'
-      : 'Running nodes are restarted one by one, the leader last.';
   return (
     <div className="grid gap-3" data-testid="plan">
       <Objections refusals={plan.refusals} warnings={plan.warnings} remedies={elsewhere} />
@@ -38,11 +35,14 @@ export function PlanView({ plan }: { plan: ClusterPlan }) {
               : `${plural(plan.changes, 'change')} on ${plural(plan.hosts.filter((host) => host.steps.length > 0).length, 'host')}.`}
           </b>{' '}
           <span className="text-dim">
-            {plan.changes > 0 && `Hosts are changed at the same time. ${restarts} `}
+            {plan.changes > 0 &&
+              plan.members.length < 3 &&
+              'With fewer than three nodes, writes stop while one restarts. '}
             Plan <code className="font-mono text-xs">{plan.hash}</code>
           </span>
         </p>
       )}
+      {!isDone && <InOrder runs={plan.runs} />}
       {!isDone && (
         <div className="grid grid-cols-[250px_minmax(0,1fr)] items-start gap-3">
           <fieldset className="grid gap-1" aria-label="Hosts of the plan">

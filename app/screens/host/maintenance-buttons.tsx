@@ -52,6 +52,7 @@ function EnterDialog({ host: { hostId, name }, onClose }: DialogProps) {
       verb="Enter maintenance"
       asksWhy
       order={forMs ?? null}
+      steps={(forMs) => ({ kind: 'enterMaintenance', hostId, forMs })}
       run={(forMs, { why }) => calls.maintenance.enter.call({ hostId, forMs, why })}
     >
       <p>
@@ -74,6 +75,7 @@ function ExitDialog({ host: { hostId, name }, onClose }: DialogProps) {
       title={`End the maintenance of ${name}`}
       verb="End maintenance"
       order={{ hostId, isForced }}
+      steps={(order) => ({ ...order, kind: 'endMaintenance' })}
       run={(order) => calls.maintenance.exit.call(order)}
     >
       <p>Synod waits up to a minute until its nodes have caught up. Then another host may take the maintenance lock.</p>

@@ -19,6 +19,7 @@ import { formatTime } from '../../contract/times.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
 import { command, type Given, group, type Values } from '../command.ts';
+import { notePlannedSteps } from '../consent.ts';
 import { printResult, UsageError } from '../context.ts';
 import { findHost, storedCluster } from '../find.ts';
 import { finish, waitingFor } from '../follow.ts';
@@ -127,6 +128,7 @@ async function changeAlerts(
   change: AlertChange,
 ) {
   const { clusterId } = await storedCluster(client, given.cluster);
+  await notePlannedSteps(given, client, { kind: 'alertSettings', clusterId, changes: [change] });
   await finish(given, client, client.alerts.change({ clusterId, changes: [change], why: given.why ?? null }));
 }
 

@@ -16,6 +16,7 @@ import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
 import { locationOf, openBackup, s3LoginOf, s3Options, s3PartsOf, sourceOptions } from '../backup-source.ts';
 import { command, group, type Values } from '../command.ts';
+import { notePlannedSteps } from '../consent.ts';
 import { note, printResult, UsageError, withEngine } from '../context.ts';
 import { findCluster, findNodeOrFormer, storedCluster } from '../find.ts';
 import { finish, waitingFor } from '../follow.ts';
@@ -92,6 +93,7 @@ export const backupCommands = [
       const change = await changeOf(given, settings.store);
       if (Object.keys(change).length === 0)
         throw new UsageError(`give at least one option. Backups of ${name} are ${describeBackupSettings(settings)}`);
+      await notePlannedSteps(given, client, { ...change, kind: 'backupSettings', clusterId });
       await finish(given, client, client.backups.configure({ ...change, clusterId, why: given.why ?? null }));
       note(`To try it: ${commandLine(['backup', 'test', name])}`);
     },

@@ -7,7 +7,7 @@ import { type Columns, certificateColumns, utcDay } from '../../contract/tables.
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
 import { command, type Given, group, type Values } from '../command.ts';
-import { agree, agreeToPreview, agreeToRestarts, refuseOtherName } from '../consent.ts';
+import { agree, agreeToPreview, agreeToRestarts, notePlannedSteps, refuseOtherName } from '../consent.ts';
 import { failureIn, printResult, refuseEarlierEngine, UsageError } from '../context.ts';
 import { parseName, storedCluster } from '../find.ts';
 import { finish } from '../follow.ts';
@@ -48,8 +48,7 @@ An expired CA is replaced. If the CA key is lost, --authority holds as with --ho
       refuseEarlierEngine(client, { '--ca': given.ca, '--own-ca': given.ownCa });
       const cluster = await storedCluster(client, given.cluster);
       const isLost = given.authority === true && cluster.keys?.authorityKey === 'missing';
-      await agreeToRotation(client, given, { cluster, isLost });
-      const started = client.clusters.rotateCertificates({
+      const order = {
         clusterId: cluster.clusterId,
         authority: given.authority ?? false,
         hold: given.hold ?? false,
@@ -59,8 +58,10 @@ An expired CA is replaced. If the CA key is lost, --authority holds as with --ho
         ...(isLost && { confirmName: cluster.name }),
         consent: consentToRestarts(cluster),
         why: given.why ?? null,
-      });
-      await finish(given, client, started);
+      };
+      await notePlannedSteps(given, client, { ...order, kind: 'rotation' });
+      await agreeToRotation(client, given, { cluster, isLost });
+      await finish(given, client, client.clusters.rotateCertificates(order));
     },
   }),
   command('auth certificates', {

@@ -2,9 +2,9 @@
 import { etcdctlCall } from '../../contract/client-call.ts';
 import { consentToRestarts } from '../../contract/consent.ts';
 import { sayWhatOutlivesHosts } from '../../contract/scheduled-backups.ts';
-import { act } from '../act.ts';
+import { act, stepsIn } from '../act.ts';
 import { command } from '../command.ts';
-import { agree, agreeToRestarts, refuseOtherName } from '../consent.ts';
+import { agree, agreeToRestarts, notePlannedSteps, noteSteps, refuseOtherName } from '../consent.ts';
 import { note, printResult } from '../context.ts';
 import { findCluster, storedCluster } from '../find.ts';
 import { finish, printOutcome } from '../follow.ts';
@@ -34,6 +34,7 @@ export const clusterCommands = [
     options: { ...yesOption, ...whyOption },
     async run(given, client) {
       const cluster = await storedCluster(client, given.cluster);
+      await notePlannedSteps(given, client, { kind: 'restart', clusterId: cluster.clusterId });
       await agreeToRestarts(given, cluster);
       const order = { clusterId: cluster.clusterId, why: given.why ?? null, consent: consentToRestarts(cluster) };
       await finish(given, client, client.clusters.restart(order));
@@ -94,10 +95,11 @@ its nodes have served. The nodes then start at once with the data from before.`,
     async run({ cluster: name, ...given }, client) {
       const { clusterId, backups } = await storedCluster(client, name);
       const action = { kind: 'clusterDestroy', clusterId, confirmName: name } as const;
-      const { consent } = await client.actions.preview(action);
+      const { consent, runs } = await client.actions.preview(action);
       const staying = backups === undefined ? '' : ` ${sayWhatOutlivesHosts(backups)}`;
       const what = `This deletes the nodes of ${name} with all their data, and the scheduled backups on their hosts.${staying}`;
       refuseOtherName(given, name);
+      noteSteps(given, stepsIn({ runs }));
       await agree(given, { what, names: [name] });
       await observedCluster(client, clusterId);
       printOutcome(given, await act(client, action, { yes: true, shown: consent && { ...consent, outage: true } }));

@@ -5,6 +5,7 @@ import { EXCEPTION_FORMS, exceptionsIn, type NewProxy, newProxySchema } from '..
 import { describeSettings, notAppliedOf } from '../../contract/settings.ts';
 import { settingOptions, settingsChangeOf } from '../cluster-options.ts';
 import { command, type Values } from '../command.ts';
+import { notePlannedSteps } from '../consent.ts';
 import { note, printResult, UsageError } from '../context.ts';
 import { storedCluster } from '../find.ts';
 import { finish } from '../follow.ts';
@@ -42,6 +43,7 @@ export const configureCommand = command('cluster configure <cluster>', {
     const isOfProxy = (flag: string) => flag.startsWith('--proxy');
     if (flags.every(isOfProxy)) {
       const proxy = await proxyIn(given, found.proxy);
+      await notePlannedSteps(given, client, { kind: 'alertSettings', clusterId, changes: [{ kind: 'proxy', proxy }] });
       return finish(given, client, client.alerts.change({ clusterId, changes: [{ kind: 'proxy', proxy }] }));
     }
     if (flags.some(isOfProxy))

@@ -7,7 +7,7 @@ import { rebootWaitBounds } from '../../contract/maintenance.ts';
 import type { HostView } from '../../contract/model.ts';
 import type { Columns } from '../../contract/tables.ts';
 import { command, group } from '../command.ts';
-import { agree, refuseOtherName } from '../consent.ts';
+import { agree, notePlannedSteps, refuseOtherName } from '../consent.ts';
 import { note, printResult, UsageError } from '../context.ts';
 import { findHost } from '../find.ts';
 import { finish } from '../follow.ts';
@@ -65,6 +65,7 @@ export const hostCommands = [
     },
     async run({ for: forMs, wait: waitMs, why, ...given }, client) {
       const { hostId } = findHost(await observedFleet(client), given.host);
+      await notePlannedSteps(given, client, { kind: 'enterMaintenance', hostId, forMs });
       await finish(given, client, client.maintenance.enter({ hostId, forMs, waitMs, why }));
     },
   }),
@@ -77,6 +78,7 @@ export const hostCommands = [
     },
     async run({ force: isForced, wait: waitMs, why, ...given }, client) {
       const { hostId } = findHost(await observedFleet(client), given.host);
+      await notePlannedSteps(given, client, { kind: 'endMaintenance', hostId, isForced });
       await finish(given, client, client.maintenance.exit({ hostId, isForced, waitMs, why }));
     },
   }),
@@ -96,6 +98,7 @@ a day, it continues there. This computer is never rebooted.`,
     async run({ for: forMs, wait: waitMs, why, ...given }, client) {
       const fleet = await observedFleet(client);
       const hostIds = given.hosts.map((name) => findHost(fleet, name).hostId);
+      await notePlannedSteps(given, client, { kind: 'reboot', hostIds, command: given.run });
       await agree(given, { what: `This reboots ${listed(given.hosts)}, with everything that runs there.` });
       const order = { hostIds, command: given.run, forMs, waitMs, allowsDegraded: given.allowDegraded, why };
       await finish(given, client, client.maintenance.reboot(order));

@@ -7,7 +7,7 @@ import type { HostPlan } from '../../contract/plan.ts';
 import { survived } from '../../contract/survival.ts';
 import { counted } from '../../engine/status/wording.ts';
 import { commandLine } from '../again.ts';
-import { checkRefusals } from '../consent.ts';
+import { checkRefusals, numbered } from '../consent.ts';
 import { note } from '../context.ts';
 import { hintsFor } from '../hints.ts';
 import { indented, type Lines, labelled } from '../lines.ts';
@@ -31,7 +31,7 @@ export function describePlan(plan: ClusterPlan): Lines {
     ...notes,
     ...plan.hosts.map(describeHost),
     `${counted(plan.changes, 'change')} on ${counted(plan.hosts.filter((host) => host.steps.length > 0).length, 'host')}, plan ${plan.hash}.`,
-    'Hosts are changed at the same time. Running nodes are restarted one by one, each after the previous one follows the leader.',
+    numbered(plan.runs),
     `To apply exactly this plan: ${commandLine(['cluster', 'apply', plan.name])} --plan ${plan.hash}`,
   ];
 }

@@ -13,7 +13,7 @@ import {
   refuseOtherCas,
 } from '../cluster-options.ts';
 import { command, type Given } from '../command.ts';
-import { agree, agreeToPlan } from '../consent.ts';
+import { agree, agreeToPlan, type Consent, noteSteps } from '../consent.ts';
 import { note, planExitCodes, printResult, UsageError, withEngine } from '../context.ts';
 import { parseName } from '../find.ts';
 import { follow, printOutcome } from '../follow.ts';
@@ -36,7 +36,7 @@ export const planCommands = [
       if (existing) await agreeToPlan(client, given, existing);
       const { clusterId, operationId } = existing
         ? await client.clusters.apply({ name, plan: null, why: null, consent: consentToRestarts(existing) })
-        : await create(client, await newCluster(fleet, name, given));
+        : await create(given, client, await newCluster(fleet, name, given));
       const operation = await follow(client, operationId);
       const access = await client.clusters.access({ clusterId });
       printResult(given, { clusterId, ...access }, () => operation.outcome ?? `${name} is running.`);
@@ -94,11 +94,12 @@ async function findDescribed(client: EngineClient, name: string, given: ClusterO
   return { fleet, existing };
 }
 
-async function create(client: EngineClient, request: ClusterRequest) {
+async function create(given: Consent, client: EngineClient, request: ClusterRequest) {
   const plan = await client.clusters.plan(request);
   for (const warning of [...survived(plan), ...plan.warnings]) note(`  note: ${warning}`);
   checkPlan(plan);
   for (const hint of hintsFor(plan)) note(`  ${hint}`);
+  noteSteps(given, plan.runs);
   return client.clusters.create(request);
 }
 

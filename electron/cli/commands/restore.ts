@@ -9,7 +9,15 @@ import { commandLine } from '../again.ts';
 import { locationOf, openBackup, sourceOptions } from '../backup-source.ts';
 import { newCluster, newClusterOptions, refuseDifferences, refuseIgnoredCas } from '../cluster-options.ts';
 import { command, type Given, type Values } from '../command.ts';
-import { agree, agreeToPreview, isAgreed, refuseOtherName } from '../consent.ts';
+import {
+  agree,
+  agreeToPreview,
+  isAgreed,
+  notePlannedSteps,
+  noteSteps,
+  readsSteps,
+  refuseOtherName,
+} from '../consent.ts';
 import { note, printResult, UsageError } from '../context.ts';
 import { findNodeOrFormer, parseName, storedCluster } from '../find.ts';
 import { finish, follow, printOutcome, waitingFor } from '../follow.ts';
@@ -58,6 +66,8 @@ keeps revision and history, and "cluster create" continues without the file.`,
       const unfinished = fleet.clusters.find((one) => one.name === name && one.lifecycle === 'incomplete');
       if (unfinished) refuseDifferences(fleet, unfinished, given);
       const order = { ...request, path: await openBackup(client, file, given), revisionBump };
+      if (readsSteps(given))
+        noteSteps(given, (await client.clusters.plan(unfinished ? { clusterId: unfinished.clusterId } : request)).runs);
       const { clusterId, manifest, operationId } = await waitingFor(`reading ${file}`, client.backups.restore(order));
       note(describeContent(manifest));
       if (revisionBump > 0)
@@ -87,6 +97,7 @@ keeps revision and history, and "cluster create" continues without the file.`,
       const generations = setAside.generations.map(({ generation }) => generation);
       const which = generations.length === 0 ? '' : ` (generation ${listed(generations)})`;
       const what = `This deletes the data that was set aside in ${name}${which}. You cannot go back to it afterwards.`;
+      await notePlannedSteps(given, client, { kind: 'deleteSetAside', clusterId });
       await agree(given, { what, names: [name] });
       const order = { clusterId, generations, confirmName: name, why: given.why ?? null };
       await finish(given, client, client.restores.deleteSetAside(order));

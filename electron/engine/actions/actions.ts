@@ -62,8 +62,9 @@ const act: Change<Action, Facts, ActionContext> = {
       storeProgress(store, cluster.clusterId, count < left.length ? progress : null);
     };
     const steps = left.map(
-      ({ title, stops, run }): Step<ActionContext> => ({
+      ({ title, says, stops, run }): Step<ActionContext> => ({
         title,
+        saysOnHosts: 'steps' in kind ? says : consequence.runs,
         risk: stops || checked ? 'stopsVoter' : 'changesHost',
         ...(stops && { stops }),
         // Nothing follows a step whose outcome is unknown.
@@ -100,12 +101,15 @@ const act: Change<Action, Facts, ActionContext> = {
 /** Throws FailureError `notFound`. */
 export async function previewAction(parts: Looking<ActionContext>, action: Action): Promise<Consequence> {
   const { facts, plan } = await planChange(parts, act, { order: action });
-  const shown = { ...facts.consequence, refusals: (plan.refusals ?? []).map(textOf) };
+  const { consequence, done } = facts;
   const kind = kindOf(action);
-  if ('runs' in kind) return { ...shown, runs: await kind.runs(parts, action) };
-  if (facts.done.length === 0) return shown;
-  const warnings = [...shown.warnings, 'This continues an interrupted run, after the steps that it has done.'];
-  return { ...shown, warnings, runs: facts.left.flatMap(({ says }) => says) };
+  const continues = done.length === 0 ? [] : ['This continues an interrupted run, after the steps that it has done.'];
+  return {
+    ...consequence,
+    refusals: (plan.refusals ?? []).map(textOf),
+    warnings: [...consequence.warnings, ...continues],
+    runs: 'runs' in kind ? await kind.runs(parts, action) : plan.steps.flatMap(({ saysOnHosts = [] }) => saysOnHosts),
+  };
 }
 
 /** Without a consent, any outage is accepted. Throws FailureError `refused`, `consentOutdated`, `notFound`. */

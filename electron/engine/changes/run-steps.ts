@@ -3,7 +3,7 @@ import type { Logger } from 'pino';
 import type { OperationRun } from '../operations/operations.ts';
 import type { RunnerContext, Step } from './change.ts';
 
-interface Listed<Work> extends Pick<Step<RunnerContext>, 'title' | 'says' | 'rows'> {
+interface Listed<Work> extends Pick<Step<RunnerContext>, 'title' | 'says' | 'saysOnHosts' | 'rows'> {
   readonly applies?: (work: Work) => boolean;
 }
 

@@ -1,5 +1,6 @@
 /** The step that stores a file's settings and applies the cluster's plan to its hosts. */
 import { type ClusterFile, settingEntriesOf } from '../../contract/cluster-file-format.ts';
+import type { FileStep } from '../../contract/cluster-files.ts';
 import { settingsChangeTo } from '../../contract/settings.ts';
 import { configure } from '../provision/cluster-acts.ts';
 import { apply } from '../provision/provisioning.ts';
@@ -14,19 +15,14 @@ export function settingDifferences(cluster: StoredCluster, file: ClusterFile): s
   );
 }
 
-/** `restarts`: it may restart nodes. `needsAll`: the cluster serves, and its quorum needs every node. */
 export function applyStep(
   { file, cluster }: { file: ClusterFile; cluster: StoredCluster },
-  { title, restarts, needsAll }: { title: string; restarts: boolean; needsAll: boolean },
+  { title, runs, stopsWrites }: Omit<FileStep, 'quorums'>,
 ): Step {
   const { clusterId, name } = cluster;
-  const stopsWrites = restarts && needsAll;
   return {
     title,
-    runs: [
-      'bring the files on the hosts up to date, and start the nodes that do not run',
-      ...(restarts ? ['restart the nodes that need it one after the other, the leader last'] : []),
-    ],
+    runs,
     stopsWrites,
     warnings: stopsWrites ? [`Writes stop while nodes restart, because the quorum of ${name} needs all of them.`] : [],
     async begin(work) {

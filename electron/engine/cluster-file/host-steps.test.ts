@@ -10,6 +10,7 @@ import type { FileHost } from './file-hosts.ts';
 import { hostSteps } from './host-steps.ts';
 import type { FileParts, FileWork } from './parts.ts';
 
+vi.mock('../changes/runner.ts');
 vi.mock('../provision/plan/address-fitness.ts', () => ({ addressFindings: () => [] }));
 
 const { member, host } = members[0]!;
@@ -26,7 +27,7 @@ const stored = storedHostSchema.parse({
 
 /** Moves the host under a plan that was shown in this generation. The change by which the cluster follows never runs. */
 async function move(generation: number) {
-  const { store, operations, ...context } = fleetContext();
+  const { store, ...context } = fleetContext();
   store.putHost(stored);
   store.putCluster(storedExample);
   store.putMember(member);
@@ -35,7 +36,6 @@ async function move(generation: number) {
     ...context,
     store,
     nodes,
-    operations: Object.assign(operations, { begin: (operation: object) => operation }),
     resources: {},
     calls: { hosts: { previewChange: () => ({ consents: [{ ...presentFacts(nodes.status()), generation }] }) } },
     hostChanges: new ConcurrencyLimit(1),

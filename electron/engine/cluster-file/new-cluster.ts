@@ -51,7 +51,9 @@ export async function creation(
       store.listMembersOnHost(member.hostId).length > 0 ? [] : (known.gathered(member.hostId)?.listeners ?? []),
   }));
   return {
-    steps: [{ title, runs: isKnown ? [] : ['check the hosts, and change none unless all are fit'], begin }],
+    steps: [
+      { title, runs: isKnown ? (onHosts?.runs ?? []) : ['check the hosts, and change none unless all are fit'], begin },
+    ],
     onHosts,
     objections: onHosts === null ? [] : [objections(mayRunAlready(file.name, seen), []), onHosts],
   };

@@ -2,9 +2,10 @@
 import type { ClusterFile } from '../../contract/cluster-file-format.ts';
 import type { ClusterPlan } from '../../contract/clusters.ts';
 import { labelOf } from '../../contract/labels.ts';
+import { runsOf } from '../changes/admission.ts';
 import { conflictRefusals } from '../changes/conflicts.ts';
 import { follow, isHeardSince } from '../changes/follow.ts';
-import { previewApply } from '../provision/provisioning.ts';
+import { observeStored, planApply, previewApply } from '../provision/provisioning.ts';
 import { type Advice, advice, failureAsAdvice, objections } from '../status/advice.ts';
 import { type ClusterStatus, isServing } from '../status/cluster-status.ts';
 import type { MemberStatus } from '../status/member-status.ts';
@@ -55,9 +56,13 @@ export async function changes(parts: FileParts, wish: Wish): Promise<Steps> {
   const isRelabelled = placed.some(({ host }) => host !== undefined && hasOtherLabels(host));
   const isNeeded = isOwed || (looked?.changes ?? 0) > 0 || ((looked === null || isRelabelled) && away.length === 0);
   // A new node joins with the present settings.
-  const isForeseen = looked !== null && (differences.length === 0 || members.steps.length === 0);
-  const restarts = !isForeseen || hasRestarts(looked) || placed.some(({ host }) => changesLeaderSite(file, host));
-  const apply = (title: string) => applyStep(wish, { title, restarts, needsAll: !needsStart && hosts.length < 3 });
+  const isForeseen =
+    looked !== null &&
+    (differences.length === 0 || members.steps.length === 0) &&
+    !placed.some(({ host }) => changesLeaderSite(file, host));
+  const runs = (isForeseen && looked.runs) || runsOf(planApply({}, observeStored(parts, cluster.clusterId)));
+  const stopsWrites = (!isForeseen || hasRestarts(looked)) && !needsStart && hosts.length < 3;
+  const apply = (title: string) => applyStep(wish, { title, runs, stopsWrites });
   const title = differences.length > 0 ? `Change ${differences.join(', ')}` : 'Apply the pending changes to the hosts';
   const steps =
     needsStart && members.steps.length > 0

@@ -11,16 +11,21 @@ const os = implement(maintenanceCalls);
 
 const LOOK_MS = 1000;
 
-export function maintenanceHandlers(parts: MaintenanceParts & RebootHostParts & Pick<RebootParts, 'clock'>) {
-  const rebooting: RebootParts = {
+type Parts = MaintenanceParts & RebootHostParts & Pick<RebootParts, 'clock'>;
+
+export function rebootParts(parts: Parts): RebootParts {
+  return {
     ...parts,
     hostOf: (hostId, signal = new AbortController().signal) => new SshRebootHost(parts, hostId, signal),
     ownIdentity,
     pause: (signal) => sleep(LOOK_MS, undefined, { signal }),
   };
+}
+
+export function maintenanceHandlers(parts: Parts) {
   return os.router({
     enter: os.enter.handler(({ input }) => beginFleetChange(parts, enterMaintenance, input)),
     exit: os.exit.handler(({ input }) => beginFleetChange(parts, endMaintenance, input)),
-    reboot: os.reboot.handler(({ input }) => beginFleetChange(rebooting, reboot, input)),
+    reboot: os.reboot.handler(({ input }) => beginFleetChange(rebootParts(parts), reboot, input)),
   });
 }

@@ -32,6 +32,7 @@ export const enterMaintenance: FleetChange<Order & { readonly forMs: number }, F
     const row = { hostId, host, step: 'Enter maintenance' };
     const enter: FleetStep<MaintenanceParts> = {
       title: row.step,
+      says: `${host}: take the maintenance lock of its clusters for ${formatDuration(forMs)}, and hand leadership over`,
       rows: [row],
       async run({ parts, run }) {
         await run.step(row, async (report) => {
@@ -56,6 +57,7 @@ export const endMaintenance: FleetChange<Order & { readonly isForced: boolean },
     let wasHeld = false;
     const end: FleetStep<MaintenanceParts> = {
       title: row.step,
+      says: `${host}: release the maintenance lock${isForced ? '' : ' once its nodes have caught up'}`,
       rows: [row],
       run: ({ parts, run }) =>
         run.step(row, async (report) => {

@@ -80,6 +80,7 @@ function stepsOn({ hostId, name }: HostFacts, { waitMs }: RebootRequest) {
     const row = { hostId, host: name, step: title };
     return {
       title,
+      says: `${name}: ${title.toLowerCase()}`,
       rows: [row],
       run: ({ parts, run }) =>
         run.step(row, async (report) => {

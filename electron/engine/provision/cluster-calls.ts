@@ -10,10 +10,10 @@ import { clusterSeries } from '../telemetry/series.ts';
 import { lookToAdopt } from './adoption/adoption.ts';
 import { adoptCluster, exportKeys, importKeys, noteKeysSaved } from './adoption/sharing.ts';
 import { access, configure } from './cluster-acts.ts';
-import { create, restoreAsNew } from './new-cluster.ts';
+import { create, previewCreation, restoreAsNew } from './new-cluster.ts';
 import { apply, previewApply } from './provisioning.ts';
 import { viewSharedRecord } from './record/shared-record.ts';
-import { findPlan, planRequest } from './rollout/planning.ts';
+import { findPlan } from './rollout/planning.ts';
 import { destroy } from './rollout/removal.ts';
 import { beginMembersChange, previewMembers } from './members/members.ts';
 import { restart } from './rollout/restart.ts';
@@ -25,7 +25,7 @@ const os = implement(clusterCalls);
 export function clusterHandlers(parts: ProvisioningParts) {
   return os.router({
     plan: os.plan.handler(({ input }) =>
-      'clusterId' in input ? previewApply(parts, parts.store.cluster(input.clusterId)) : planRequest(parts, input),
+      'clusterId' in input ? previewApply(parts, parts.store.cluster(input.clusterId)) : previewCreation(parts, input),
     ),
     create: os.create.handler(async ({ input }) => started(await beginChange(parts, create, { order: input }))),
     apply: os.apply.handler(async ({ input }) => started(await beginApply(parts, input))),

@@ -1,16 +1,13 @@
 import { implement } from '@orpc/server';
 import { hostChangeCalls } from '../../contract/host-change.ts';
 import { remediesOf, textOf } from '../status/advice.ts';
-import { beginHostChange, type HostChangeParts, observeHostChange } from './host-change.ts';
-import { previewHostChange } from './host-change-plan.ts';
+import { beginHostChange, type HostChangeParts, previewHostChange } from './host-change.ts';
 
 const os = implement(hostChangeCalls);
 
 export function hostChangeHandlers(parts: HostChangeParts) {
   return os.router({
-    previewChange: os.previewChange.handler(async ({ input }) =>
-      previewHostChange(await observeHostChange(parts, input)),
-    ),
+    previewChange: os.previewChange.handler(({ input }) => previewHostChange(parts, input)),
     change: os.change.handler(async ({ input }) => {
       const { operations, waiting } = await beginHostChange(parts, input);
       return {

@@ -3,7 +3,7 @@ import { FailureError } from '../failures/failure.ts';
 import { clusterStatusOf } from '../status/cluster-status.ts';
 import { nodeIdOf, observedExample } from '../status/observed-example.ts';
 import { type StoredHost, storedClusterSchema, storedHostSchema } from '../store/records.ts';
-import { behindOf, type CarriedCluster, type HostChangeFacts, previewHostChange } from './host-change-plan.ts';
+import { behindOf, type CarriedCluster, type HostChangeFacts, judgeHostChange } from './host-change-plan.ts';
 
 const login = { name: 'db1', address: '192.0.2.1', port: 22, user: 'ops', auth: { kind: 'agent' } };
 const host = { ...login, hostId: 'h-00000001', origin: 'operator', addedAtUnixMs: 0, facts: null, place: null };
@@ -26,7 +26,7 @@ it.for([
   [3, true, false],
   [2, false, false],
 ] as const)('with %i voters and new addresses: %s, writes stop: %s', ([voters, moves, outage]) => {
-  expect(previewHostChange(factsOf(carried(voters), { moves }))).toMatchObject({
+  expect(judgeHostChange(factsOf(carried(voters), { moves }))).toMatchObject({
     refusals: [],
     stopsWrites: outage,
     restartsNodes: moves,
@@ -49,7 +49,7 @@ it.for([
   ['a login with another home', factsOf(carried(3), { login: otherHome }), '/home/other'],
   ['a login without root, in the system place', factsOf(inSystem), 'may not become root'],
 ] as const)('refuses %s', ([, facts, why]) => {
-  expect(previewHostChange(facts).refusals).toEqual([expect.stringContaining(why)]);
+  expect(judgeHostChange(facts).refusals).toEqual([expect.stringContaining(why)]);
 });
 
 it.for([
@@ -65,19 +65,19 @@ it.for([
 it('changes only the login without the key, and leaves the record', () => {
   const cluster = carried(3, { hasKey: false });
   const facts = factsOf(cluster, { moves: false });
-  expect(previewHostChange(facts).refusals).toEqual([]);
+  expect(judgeHostChange(facts).refusals).toEqual([]);
   expect(behindOf(facts, cluster)?.waits).toBe(true);
 });
 
 it('accepts root with another home in the system place', () => {
   const asRoot = { facts: { home: '/root', privilege: 'root' }, unfit: [] } as const;
-  expect(previewHostChange(factsOf(inSystem, { login: asRoot })).refusals).toEqual([]);
+  expect(judgeHostChange(factsOf(inSystem, { login: asRoot })).refusals).toEqual([]);
 });
 
 it('refuses a login that fails, and offers to trust only an unknown key', () => {
   const failing = (kind: 'hostKeyUnknown' | 'hostKeyChanged') => {
     const { failure } = new FailureError({ kind, message: 'No.', nextStep: 'Look.' });
-    const { refusals, remedies = [] } = previewHostChange(factsOf(carried(3), { login: { failure } }));
+    const { refusals, remedies = [] } = judgeHostChange(factsOf(carried(3), { login: { failure } }));
     expect(refusals).toEqual([expect.stringContaining('ops@192.0.2.9')]);
     return remedies.some((remedy) => remedy.kind === 'trustHostKey');
   };
@@ -87,7 +87,7 @@ it('refuses a login that fails, and offers to trust only an unknown key', () => 
 it('restarts no node beside an unfinished recovery', () => {
   const beginnings = [{ kind: 'recover', hasServed: false, beganAtUnixMs: 1 }];
   const cluster = { ...carried(3).cluster, lifecycle: 'incomplete', beginnings } as CarriedCluster['cluster'];
-  expect(previewHostChange(factsOf(carried(3, { cluster })))).toMatchObject({ refusals: [], restartsNodes: false });
+  expect(judgeHostChange(factsOf(carried(3, { cluster })))).toMatchObject({ refusals: [], restartsNodes: false });
 });
 
 it('warns of nodes that stay stopped and of the new address, but not for a new login', () => {
@@ -95,9 +95,9 @@ it('warns of nodes that stay stopped and of the new address, but not for a new l
     observedExample({ voters: 3, change: { 3: { service: { state: 'stopped' }, sample: false } } }),
   );
   const cluster = carried(3, { status, stopped: new Set([2, 3].map(nodeIdOf)) });
-  expect(previewHostChange(factsOf(cluster)).warnings).toEqual([
+  expect(judgeHostChange(factsOf(cluster)).warnings).toEqual([
     expect.stringContaining('node-3 of orders was stopped'),
     expect.stringContaining('that use 192.0.2.1 need the new address'),
   ]);
-  expect(previewHostChange(factsOf(cluster, { moves: false })).warnings).toEqual([]);
+  expect(judgeHostChange(factsOf(cluster, { moves: false })).warnings).toEqual([]);
 });

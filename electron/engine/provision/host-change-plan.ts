@@ -13,7 +13,7 @@ import { type Advice, advice, failureAsAdvice, joined, remediesOf, textOf } from
 import type { ClusterStatus } from '../status/cluster-status.ts';
 import { unfinishedGeneration } from '../status/unfinished-order.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../store/records.ts';
-import { type Move, runsOfMove, titleOf } from './host-move.ts';
+import { type Move, titleOf } from './host-move.ts';
 import { isMajority } from './rollout/some-hosts.ts';
 
 /** A cluster that has a node on the host. */
@@ -51,7 +51,7 @@ interface Behind {
   readonly why: Advice;
 }
 
-export function previewHostChange(facts: HostChangeFacts): HostChangePreview {
+export function judgeHostChange(facts: HostChangeFacts): Omit<HostChangePreview, 'runs'> {
   const { before, wanted, clusters, moves, others } = facts;
   const refusals = refusalsOf(facts);
   const following = clusters.filter((one) => !behindOf(facts, one)?.waits);
@@ -71,10 +71,6 @@ export function previewHostChange(facts: HostChangeFacts): HostChangePreview {
   ];
   return {
     title: titleOf(facts),
-    runs: [
-      `log in as ${sayLogin(wanted)}, and check by its host key that it is the same machine`,
-      ...following.flatMap(({ cluster }) => runsOf(cluster, facts)),
-    ],
     warnings: warnings.map(textOf),
     refusals: refusals.map(textOf),
     ...remediesOf(refusals.length > 0 ? refusals : warnings),
@@ -139,16 +135,11 @@ function sayStopped({ cluster, status, stopped }: CarriedCluster): string[] {
     .map((member) => `${member.name} of ${cluster.name} was stopped, and is not started by this.`);
 }
 
-function runsOf({ clusterId, name }: StoredCluster, { wanted, moves, carried }: HostChangeFacts): string[] {
-  const member = carried.find((one) => one.clusterId === clusterId);
-  return moves && member ? runsOfMove(name, member, wanted) : [`${name}: write it into the record that its hosts keep`];
-}
-
 function sayStale(other: StoredHost, { name, address }: StoredHost): string {
   return `${other.name} is on record at ${address}, too, where ${name} answers: change its address next.`;
 }
 
-function sayLogin({ user, address, port }: StoredHost): string {
+export function sayLogin({ user, address, port }: StoredHost): string {
   return `${user}@${address}, port ${port}`;
 }
 

@@ -4,31 +4,37 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { hasOwnNetwork, nodeAddressesOf } from '../../contract/host-network.ts';
-import type { HostChange } from '../../contract/host-change.ts';
+import type { HostChange, HostChangePreview } from '../../contract/host-change.ts';
 import type { Operation } from '../../contract/model.ts';
-import { refusedBy, type Request } from '../changes/admission.ts';
+import { runsOf } from '../changes/admission.ts';
 import type { Accepted, Change } from '../changes/change.ts';
 import { conflictRefusals, refuseConflict } from '../changes/conflicts.ts';
 import { refuseOutdated } from '../changes/consent.ts';
+import { beginFleetChange, type FleetChange } from '../changes/fleet-change.ts';
 import { stoppedOnPurpose } from '../changes/stopped-nodes.ts';
 import { beginChange } from '../changes/runner.ts';
-import { failureOf } from '../failures/failure.ts';
+import { FailureError, failureOf } from '../failures/failure.ts';
 import type { GatheredFacts } from '../hosts/facts.ts';
+import type { StepResult } from '../operations/operations.ts';
 import type { ConcurrencyLimit } from '../ssh/basics/concurrency-limit.ts';
-import { type Advice, objections } from '../status/advice.ts';
+import { type Advice } from '../status/advice.ts';
 import { unfinishedGeneration } from '../status/unfinished-order.ts';
 import { movedTo, type StoredCluster, type StoredHost, type StoredMember } from '../store/records.ts';
+import { stepName } from './apply/host-apply.ts';
 import {
   behindOf,
   type CarriedCluster,
   type HostChangeFacts,
+  judgeHostChange,
   refusalsOf,
+  sayLogin,
   type TriedLogin,
 } from './host-change-plan.ts';
-import { type Move, moveOf, portsInTheWay, titleOf } from './host-move.ts';
+import { linesOfMove, type Move, moveOf, portsInTheWay, titleOf } from './host-move.ts';
+import { handedOn } from './members/work.ts';
 import { addressFindings } from './plan/address-fitness.ts';
 import { objectionsTo } from './plan/fitness.ts';
-import { type ApplyFacts, observeStored, planApply } from './provisioning.ts';
+import { type ApplyFacts, type ApplyOptions, observeStored, planApply } from './provisioning.ts';
 import { allHosts } from './rollout/all-hosts.ts';
 import { unsignableMove } from './rollout/planned-cas.ts';
 import type { ProvisioningParts } from './rollout/rollout.ts';
@@ -40,7 +46,25 @@ export interface HostChangeParts extends ProvisioningParts {
   readonly closedPathsTo: (wanted: StoredHost, gathered: GatheredFacts) => Promise<string[]>;
 }
 
-export interface FollowOrder {
+interface Order {
+  readonly change: HostChange;
+  readonly why: string | null;
+  /** The operation that asks, with the cluster whose lock it has. */
+  readonly whole?: { readonly clusterId: string | undefined; readonly asPart: Accepted } | undefined;
+  readonly onFollowed?: (followed: Followed) => void;
+}
+
+/** The operations by which clusters follow, and why others do not follow yet. */
+interface Followed {
+  readonly operations: Operation[];
+  readonly waiting: Advice[];
+}
+
+interface Facts extends HostChangeFacts {
+  readonly clusters: readonly (CarriedCluster & { readonly stored: ApplyFacts })[];
+}
+
+interface FollowOrder extends Pick<ApplyOptions, 'says'> {
   readonly clusterId: string;
   readonly title: string;
   /** Its node has other addresses now. */
@@ -53,26 +77,88 @@ const ANSWERS_WITHIN_MS = 15_000;
 export const followHost: Change<FollowOrder, ApplyFacts, ProvisioningParts> = {
   name: 'followHost',
   observe: (parts, { clusterId }) => observeStored(parts, clusterId),
-  plan({ title, moves }, facts) {
-    if (moves) return planApply({ title, follows: true }, facts);
+  plan({ title, moves, says }, facts) {
+    if (moves) return planApply({ title, says, follows: true }, facts);
     return {
       kind: 'clusterCreate',
       title,
       cluster: facts.before,
       lock: 'majority',
       // Taking the lock writes the record.
-      steps: [{ title: 'Write the record', risk: 'changesHost', run: () => undefined }],
+      steps: [
+        {
+          title: 'Write the record',
+          risk: 'changesHost',
+          says: 'write it into the record that its hosts keep',
+          run: () => undefined,
+        },
+      ],
       outcome: () => `The hosts of ${facts.before.name} have it on record.`,
     };
   },
 };
 
-/** Tries the new login and changes nothing. `askedBy`: the running operation that asks. Throws FailureError `notFound`. */
-export async function observeHostChange(
+/** It reserves no host, because one that is being rebooted may come back at another address. */
+const hostChange: FleetChange<Order, Facts, HostChangeParts> = {
+  name: 'hostChange',
+  observe,
+  plan(order, facts) {
+    const { wanted, clusters } = facts;
+    const row = stepName(wanted, 'Store the settings');
+    const sayFollowing = ({ cluster, stored }: Facts['clusters'][number]) =>
+      runsOf(followHost.plan(followOrder(facts, cluster), stored)).map((line) => `${cluster.name}: ${line}`);
+    return {
+      // Earlier releases could not read an operation of a new kind.
+      kind: 'hostFix',
+      auditKind: 'hostChange',
+      title: titleOf(facts),
+      refusals: refusalsOf(facts),
+      steps: [
+        {
+          title: row.step,
+          says: `log in as ${sayLogin(wanted)}, and check by its host key that it is the same machine`,
+          rows: [row],
+          run: ({ parts, run }) => run.step(row, () => storeHost(parts, order, facts)),
+        },
+        {
+          title: 'Let the clusters follow',
+          says: clusters.filter((one) => !behindOf(facts, one)?.waits).flatMap(sayFollowing),
+          run: ({ parts }) => beginFollowing(parts, order, facts).then(order.onFollowed),
+        },
+      ],
+      outcome: () => `The new settings of ${wanted.name} are stored.`,
+    };
+  },
+};
+
+/** Tries the new login and changes nothing. Throws FailureError `notFound`. */
+export async function previewHostChange(parts: HostChangeParts, change: HostChange): Promise<HostChangePreview> {
+  const order = { change, why: null };
+  const facts = await observe(parts, order);
+  return { ...judgeHostChange(facts), runs: runsOf(hostChange.plan(order, facts)) };
+}
+
+/** Returns once the host is stored. Throws FailureError `refused` with all reasons, `consentOutdated` and `busy`. */
+export async function beginHostChange(
   parts: HostChangeParts,
   change: HostChange,
-  askedBy?: string,
-): Promise<HostChangeFacts> {
+  whole?: Order['whole'],
+): Promise<Followed> {
+  const [followed, onFollowed] = handedOn<Followed>();
+  const release = await parts.hostChanges.enter();
+  try {
+    const order = { change, whole, onFollowed, why: whole?.asPart.why ?? null };
+    const { operationId } = await beginFleetChange(parts, hostChange, order);
+    const { failure } = await parts.operations.settled(operationId);
+    if (failure !== null) throw new FailureError(failure);
+    return followed();
+  } finally {
+    release();
+  }
+}
+
+async function observe(parts: HostChangeParts, { change, whole }: Order): Promise<Facts> {
+  const askedBy = whole?.asPart.askedBy;
   const { hosts, store } = parts;
   const { hostId, secret: _secret, fingerprint: _fingerprint, consents: _consents, ...given } = change;
   const carried = store.listMembersOnHost(hostId).filter((member) => !member.isLeaving);
@@ -94,14 +180,15 @@ async function observeCluster(
   parts: HostChangeParts,
   cluster: StoredCluster,
   { askedBy, ...move }: Carrying & { readonly askedBy: string | undefined },
-): Promise<CarriedCluster> {
+): Promise<Facts['clusters'][number]> {
   const { clusterId } = cluster;
   const conflicts = conflictRefusals(parts.operations, { cluster, askedBy });
   const hasKey = (await parts.keysOf(clusterId).authorityHere()).pair !== null;
   const unsignable = move.moves && hasKey ? await whyUnsignable(parts, cluster, move) : [];
   const away = await hostsAway(parts, cluster, move);
   const status = parts.nodes.status(clusterId);
-  return { cluster, status, conflicts, hasKey, unsignable, away, stopped: stoppedOnPurpose(parts.store, clusterId) };
+  const stopped = stoppedOnPurpose(parts.store, clusterId);
+  return { cluster, status, conflicts, hasKey, unsignable, away, stopped, stored: observeStored(parts, clusterId) };
 }
 
 /** Once stored, such an address would stay among the node's former ones, and no certificate could be issued for it. */
@@ -171,62 +258,45 @@ async function unfitAddresses(
   return refusals.length === 0 && isTried ? closedPathsTo(wanted, is) : refusals;
 }
 
-/**
- * Returns the operations by which clusters follow, and why others do not follow yet. `whole`: the operation that asks,
- * with the cluster whose lock it has. Throws FailureError `refused` with all reasons, `consentOutdated` and `busy`.
- */
-export async function beginHostChange(
-  parts: HostChangeParts,
-  change: HostChange,
-  whole?: { readonly clusterId: string | undefined; readonly asPart: Accepted },
-): Promise<{ operations: Operation[]; waiting: Advice[] }> {
-  const release = await parts.hostChanges.enter();
-  try {
-    const { following, waiting } = await changeHost(parts, change, whole?.asPart.askedBy);
-    const begin = (request: Request<FollowOrder>) =>
-      beginChange(parts, followHost, { ...request, ...(request.order.clusterId === whole?.clusterId && whole.asPart) });
-    return { operations: await Promise.all(following.map(begin)), waiting };
-  } finally {
-    release();
-  }
+function consentFor({ consents }: HostChange, { clusterId }: StoredCluster) {
+  return consents?.find((one) => one.clusterId === clusterId);
 }
 
-/** Stores the host's new settings. Returns the requests for `followHost`. */
-async function changeHost(
-  parts: HostChangeParts,
-  change: HostChange,
-  askedBy?: string,
-): Promise<{ following: Request<FollowOrder>[]; waiting: Advice[] }> {
-  const { hosts, privileges, audit, store, operations, nodes } = parts;
-  const facts = await observeHostChange(parts, change, askedBy);
+async function storeHost(parts: HostChangeParts, { change, whole }: Order, facts: Facts): Promise<StepResult> {
+  const { hosts, privileges, store, operations, nodes } = parts;
   const { before, wanted, moves, clusters } = facts;
-  const refusals = refusalsOf(facts);
-  if (refusals.length > 0) throw refusedBy(objections(refusals, []));
-  const consentFor = ({ clusterId }: StoredCluster) => change.consents?.find((one) => one.clusterId === clusterId);
-  for (const { cluster } of clusters) refuseOutdated(consentFor(cluster), nodes.status(cluster.clusterId));
+  for (const { cluster } of clusters) refuseOutdated(consentFor(change, cluster), nodes.status(cluster.clusterId));
   const isOtherLogin = wanted.user !== before.user || JSON.stringify(wanted.auth) !== JSON.stringify(before.auth);
   const secret = change.secret ?? (isOtherLogin ? null : undefined);
   const also = () => {
-    for (const { cluster } of clusters) refuseConflict(operations, { cluster, askedBy });
+    for (const { cluster } of clusters) refuseConflict(operations, { cluster, askedBy: whole?.asPart.askedBy });
     for (const member of moves ? store.listMembersOnHost(before.hostId) : []) storeMove(parts, member, wanted);
   };
-  const title = titleOf(facts);
-  await audit.act({ kind: 'hostChange', title, host: wanted.name }, async () => {
-    await privileges.forget(before.hostId);
-    await hosts.move(before.hostId, wanted, { also, ...(secret !== undefined && { secret }) });
-  });
+  await privileges.forget(before.hostId);
+  await hosts.move(before.hostId, wanted, { also, ...(secret !== undefined && { secret }) });
+  return { state: 'succeeded', detail: null };
+}
+
+function followOrder(facts: Facts, { clusterId, name }: StoredCluster): FollowOrder {
+  const { carried, wanted, moves } = facts;
+  const member = carried.find((one) => one.clusterId === clusterId);
+  return { clusterId, title: `${titleOf(facts)}: ${name}`, moves, says: member && linesOfMove(member, wanted) };
+}
+
+async function beginFollowing(parts: HostChangeParts, { change, whole }: Order, facts: Facts): Promise<Followed> {
   // Hosts behind this one may answer only now.
   const askAgain = async (one: CarriedCluster) =>
     one.away.length === 0 ? one : { ...one, away: await hostsAway(parts, one.cluster, facts) };
-  const now = await Promise.all(clusters.map(askAgain));
+  const now = await Promise.all(facts.clusters.map(askAgain));
   const waits = now.map((one) => behindOf(facts, one)).map((behind) => (behind?.waits ? behind.why : null));
+  const begin = ({ cluster }: CarriedCluster) =>
+    beginChange(parts, followHost, {
+      order: followOrder(facts, cluster),
+      consent: consentFor(change, cluster),
+      ...(cluster.clusterId === whole?.clusterId && whole.asPart),
+    });
   return {
-    following: now
-      .filter((_, at) => waits[at] === null)
-      .map(({ cluster }) => ({
-        order: { clusterId: cluster.clusterId, title: `${title}: ${cluster.name}`, moves },
-        consent: consentFor(cluster),
-      })),
+    operations: await Promise.all(now.filter((_, at) => waits[at] === null).map(begin)),
     waiting: waits.flatMap((why) => why ?? []),
   };
 }

@@ -8,6 +8,7 @@ import { hostAddressSchema } from '../../contract/model.ts';
 import { type GatheredFacts, listeningIn } from '../hosts/facts.ts';
 import type { StoredHost, StoredMember } from '../store/records.ts';
 import { type Finding, fail, refusing } from './plan/check-item.ts';
+import type { ApplyLines } from './provisioning.ts';
 
 type Given = Omit<HostChange, 'hostId' | 'secret' | 'fingerprint'>;
 
@@ -48,8 +49,8 @@ export function titleOf({ before, wanted }: Omit<Move, 'moves'>): string {
   return wanted.name === name ? `Reach ${name} another way` : `Rename ${name} to ${wanted.name}`;
 }
 
-/** What is done in a cluster. `member`: its node on the host. */
-export function runsOfMove(cluster: string, member: StoredMember, host: StoredHost): string[] {
+/** What an apply does for a move. `member`: the cluster's node on the host. */
+export function linesOfMove(member: StoredMember, host: StoredHost): ApplyLines {
   const wanted = nodeAddressesOf(host);
   const { peer, client } = listenAddressesOf(wanted);
   const names = listed([...new Set([wanted.address, clientAddressOf(wanted)])]);
@@ -58,21 +59,18 @@ export function runsOfMove(cluster: string, member: StoredMember, host: StoredHo
     wanted.address === member.address &&
     wanted.clientAddress === member.clientAddress &&
     !isDeepStrictEqual(nodeAddressesOf(member), wanted);
-  const steps = isOnlyListening
-    ? [`restart ${member.name}, unless writes would stop without it`]
-    : [
-        `put certificates for ${names} on ${host.name}, and tell all nodes that its node ${where}`,
-        'restart its nodes one after the other, the leader last, and none without which writes would stop',
-      ];
+  const tells = `put certificates for ${names} on ${host.name}, and tell all nodes that its node ${where}`;
+  const restarts = isOnlyListening
+    ? `restart ${member.name}, unless writes would stop without it`
+    : 'restart its nodes one after the other, the leader last, and none without which writes would stop';
   const listens =
     peer === wanted.address && client === peer
       ? []
       : [`let ${member.name} listen on ${peer} for peers and on ${client} for clients`];
-  return [
-    ...listens,
-    ...steps.with(steps.length - 1, `${steps.at(-1)}; other pending changes are applied with it`),
-    'check that a leader has a quorum, and that every node reads a test write',
-  ].map((step) => `${cluster}: ${step}`);
+  return {
+    install: isOnlyListening ? listens : [...listens, tells],
+    start: [`${restarts}; other pending changes are applied with it`],
+  };
 }
 
 /**

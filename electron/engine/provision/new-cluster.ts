@@ -3,7 +3,8 @@
  * is changed. So any apply continues an interrupted creation, and nodes keep their numbers and data.
  */
 import type { BackupContent, RestoreRequest } from '../../contract/backup.ts';
-import { refusedBy } from '../changes/admission.ts';
+import type { ClusterPlan } from '../../contract/clusters.ts';
+import { refusedBy, runsOf } from '../changes/admission.ts';
 import type { Change, Plan } from '../changes/change.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { StoredCluster, StoredMember } from '../store/records.ts';
@@ -32,6 +33,13 @@ export const create: Change<CreateOrder, NewFacts, ProvisioningParts> = {
     return planNew({ title: `Create ${facts.before.name}`, agreed }, facts);
   },
 };
+
+export async function previewCreation(parts: ClusterContext, request: ClusterRequest): Promise<ClusterPlan> {
+  const plan = await planRequest(parts, request);
+  const record = plan.hash === null ? null : findPlan(parts, request.name, plan.hash);
+  if (record === null) return plan;
+  return { ...plan, runs: runsOf(create.plan({ planned: record, isAgreed: true }, observeNew(parts, record))) };
+}
 
 type RestoreOrder = RestoreRequest & { readonly manifest: BackupContent };
 

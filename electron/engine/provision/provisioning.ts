@@ -4,29 +4,29 @@
  */
 import type { ClusterPlan } from '../../contract/clusters.ts';
 import type { HostAddress } from '../../contract/model.ts';
+import { runsOf } from '../changes/admission.ts';
 import type { Change, Plan } from '../changes/change.ts';
 import { unfinishedChange } from '../changes/conflicts.ts';
 import type { Advice } from '../status/advice.ts';
 import { orderBeforeApply, unfinishedReseed } from '../status/unfinished-order.ts';
 import { counted } from '../status/wording.ts';
-import type { StoredCluster, StoredHost } from '../store/records.ts';
+import type { StoredCluster, StoredHost, StoredMember } from '../store/records.ts';
 import type { ClusterContext } from './apply/context.ts';
 import { hostStepsOf } from './apply/host-apply.ts';
-import { leftoversOf, withLeftovers } from './members/leftovers.ts';
+import {
+  countLeftovers,
+  leftoversIn,
+  putMovedDataBack,
+  removeLeftovers,
+  sayLeftover,
+  withLeftovers,
+} from './members/leftovers.ts';
 import type { PlanRecord } from './plan/plan-record.ts';
 import { whyBehind } from './record/shared-record.ts';
 import { checkHosts, hostsLeft, namesOf, reportHostsAway } from './rollout/hosts-away.ts';
 import * as phase from './rollout/phases.ts';
-import { planStoredCluster, refusedPlan, withVersions } from './rollout/planning.ts';
-import {
-  type ClusterStep,
-  type ClusterWork,
-  onAllHosts,
-  type ProvisioningParts,
-  rolloutOf,
-  rowsOn,
-  WHOLE,
-} from './rollout/rollout.ts';
+import { findPlan, planStoredCluster, refusedPlan, withVersions } from './rollout/planning.ts';
+import { type ClusterStep, type ClusterWork, type ProvisioningParts, rolloutOf, rowsOn } from './rollout/rollout.ts';
 
 export interface ApplyOptions {
   /** Missing: "Apply to" the cluster. */
@@ -35,7 +35,11 @@ export interface ApplyOptions {
   readonly agreed?: PlanRecord | null;
   /** A host has moved. Nodes that were stopped on purpose stay stopped, and hosts that do not answer are left for later. */
   readonly follows?: boolean;
+  /** In place of the usual lines in the preview. */
+  readonly says?: ApplyLines | undefined;
 }
+
+export type ApplyLines = Record<'install' | 'start', readonly string[]>;
 
 export interface ApplyFacts {
   /** As it is stored, or will be once the change is admitted. */
@@ -43,6 +47,7 @@ export interface ApplyFacts {
   /** With the versions of this build. */
   readonly wanted: StoredCluster;
   readonly hosts: readonly Pick<StoredHost, 'hostId' | 'name'>[];
+  readonly leftovers?: readonly StoredMember[];
   /** An unfinished order that an apply cannot finish. */
   readonly inTheWay: Advice | null;
   readonly nowUnixMs: number;
@@ -61,15 +66,16 @@ export function observeStored(parts: ClusterContext, clusterId: string): ApplyFa
     before,
     wanted: withVersions(parts, before),
     hosts: parts.store.listMembers(clusterId).map(({ hostId }) => parts.hosts.get(hostId)),
+    leftovers: leftoversIn(parts.store, clusterId),
     inTheWay: orderBeforeApply(parts.nodes.status(clusterId)),
     nowUnixMs: parts.clock(),
   };
 }
 
 export function planApply(options: ApplyOptions, facts: ApplyFacts): Plan<ProvisioningParts> {
-  const { before, wanted, hosts, inTheWay } = facts;
+  const { before, wanted, hosts, leftovers = [], inTheWay } = facts;
   const usualTitle = `Apply to ${before.name}`;
-  const { title = usualTitle, agreed = null, follows = false } = options;
+  const { title = usualTitle, agreed = null, follows = false, says = linesOf(agreed) } = options;
   const hostRows = hosts.flatMap((host) => rowsOn([host], ...hostStepsOf('present', before.place)));
   return {
     kind: 'clusterCreate',
@@ -94,13 +100,13 @@ export function planApply(options: ApplyOptions, facts: ApplyFacts): Plan<Provis
       phase.ensureAuthority,
       putMovedDataBack,
       phase.issueCertificates,
-      phase.installFiles,
-      phase.startNodes,
+      { ...phase.installFiles, says: says.install },
+      { ...phase.startNodes, says: says.start },
       phase.awaitCertificates,
       phase.verifyHosts,
-      { ...phase.awaitQuorum, rows: [{ ...WHOLE, step: 'Quorum' }] },
-      removeLeftovers,
-      { ...phase.testWrite, rows: [{ ...WHOLE, step: 'Write and read' }] },
+      phase.awaitQuorum,
+      { ...removeLeftovers, says: leftovers.map(sayLeftover) },
+      { ...phase.testWrite, says: 'check that a leader has a quorum, and that every node reads a test write' },
       { ...phase.noteServing, applies: (work) => rolloutOf(work).away.length > 0 },
       reportHostsAway(hostsLeft),
       phase.recordOtherMembers,
@@ -117,6 +123,20 @@ export function planApply(options: ApplyOptions, facts: ApplyFacts): Plan<Provis
   };
 }
 
+/** Without an agreed plan, the hosts may need anything. */
+function linesOf(agreed: PlanRecord | null): ApplyLines {
+  const pending = agreed?.hosts.flatMap(({ steps }) => steps.map(({ change }) => change));
+  const ifPending = (changes: NonNullable<typeof pending>, line: string) =>
+    pending === undefined || pending.some((change) => changes.includes(change)) ? [line] : [];
+  return {
+    install: ifPending(['create', 'update', 'remove'], 'bring the files up to date, on all hosts at the same time'),
+    start: [
+      ...ifPending(['start'], 'start the nodes that do not run'),
+      ...ifPending(['restart'], 'restart the nodes that need it one after the other, the leader last'),
+    ],
+  };
+}
+
 const markProvisioning: ClusterStep = {
   title: 'Mark the cluster as being provisioned',
   risk: 'none',
@@ -126,22 +146,6 @@ const markProvisioning: ClusterStep = {
     parts.store.putCluster(cluster);
   },
 };
-
-const countLeftovers = onAllHosts('none', {
-  title: 'Count the leftovers',
-  run: (rollout) => (rollout.changes += leftoversOf(rollout.log).count(rollout)),
-});
-
-const putMovedDataBack = onAllHosts('touchesData', {
-  title: 'Put half moved data back',
-  run: (rollout) => leftoversOf(rollout.log).beforeStart(rollout),
-});
-
-const removeLeftovers = onAllHosts('touchesData', {
-  title: 'Remove abandoned nodes and old copies',
-  applies: phase.shouldServe,
-  run: (rollout) => leftoversOf(rollout.log).afterQuorum(rollout),
-});
 
 const markProvisioned: ClusterStep = {
   title: 'Mark the cluster as provisioned',
@@ -179,5 +183,9 @@ export async function previewApply(
   // A console that is behind would plan to undo the changes of another one.
   const [plan, behind] = await Promise.all([planStoredCluster(parts, cluster, placed), whyBehind(parts, cluster)]);
   const refusal = behind ?? orderBeforeApply(parts.nodes.status(cluster.clusterId));
-  return refusal === null ? withLeftovers(plan, parts, cluster) : refusedPlan(plan, [refusal]);
+  if (refusal !== null) return refusedPlan(plan, [refusal]);
+  if (plan.hash === null) return plan;
+  const agreed = findPlan(parts, cluster.name, plan.hash);
+  const runs = runsOf(planApply({ agreed }, observeStored(parts, cluster.clusterId)));
+  return { ...withLeftovers(plan, parts, cluster), runs };
 }

@@ -136,6 +136,7 @@ function Rotation(
       description={<span className="font-mono text-xs">{clusterId}</span>}
       asksWhy
       order={{ ...order, ca, clusterId, consent: consentToRestarts(cluster) }}
+      steps={(order) => ({ ...order, kind: 'rotation', confirmName: cluster.name })}
       run={(order, { confirmName, why }) =>
         calls.clusters.rotateCertificates.call({ ...order, why, ...(confirmName !== '' && { confirmName }) })
       }

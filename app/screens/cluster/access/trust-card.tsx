@@ -5,6 +5,7 @@ import type { ClusterTrust, TrustChange } from '../../../../electron/contract/ca
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { CertificateFilesField } from '../../../actions/cas/certificate-files-field.tsx';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
+import { InOrder } from '../../../actions/in-order.tsx';
 import type { ClusterDialogProps } from '../../../actions/requests.ts';
 import { calls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
@@ -147,7 +148,7 @@ function TrustDialog({ cluster, wish, onClose }: ClusterDialogProps & { wish: Tr
         render: (preview) => (
           <div className="grid gap-2 [overflow-wrap:anywhere]" data-testid="trust-preview">
             <p className="font-medium">{preview.title}</p>
-            <p>{preview.runs.join(' ')}</p>
+            <InOrder runs={preview.runs} />
             <Objections {...preview} />
           </div>
         ),

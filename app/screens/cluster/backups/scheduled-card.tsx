@@ -187,6 +187,7 @@ function StoreDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () =
         ...(isS3 && secretKey !== '' && { secretKey }),
         ...(isS3 && sessionToken && { sessionToken }),
       }}
+      steps={(order) => ({ ...order, kind: 'backupSettings' })}
       run={(order, { why }) => calls.backups.configure.call({ ...order, why })}
     >
       <TextField

@@ -101,6 +101,7 @@ function DeleteDialog(props: { cluster: ClusterView; generations: number[]; onCl
       confirm={{ name, that: 'it is deleted' }}
       asksWhy
       order={{ clusterId, generations }}
+      steps={() => ({ kind: 'deleteSetAside', clusterId })}
       run={(order, { confirmName, why }) => calls.restores.deleteSetAside.call({ ...order, confirmName, why })}
     />
   );

@@ -29,6 +29,7 @@ export function AlertChangeDialog(
       description="This takes effect without a restart."
       asksWhy
       order={change}
+      steps={(order) => ({ kind: 'alertSettings', clusterId: cluster.clusterId, changes: [order] })}
       run={(order, { why }) => calls.alerts.change.call({ clusterId: cluster.clusterId, changes: [order], why })}
     />
   );

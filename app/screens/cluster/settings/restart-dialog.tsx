@@ -14,12 +14,10 @@ export function RestartDialog({ cluster, onClose }: { cluster: ClusterView; onCl
       verb="Restart the nodes"
       asksWhy
       order={{ clusterId, consent: consentToRestarts(cluster) }}
+      steps={() => ({ kind: 'restart', clusterId })}
       run={(order, { why }) => calls.clusters.restart.call({ ...order, why })}
     >
       <InTurn cluster={cluster} />
-      <p className="text-dim">
-        If a host has pending changes, the restart is refused. Apply the plan first; it restarts the affected nodes.
-      </p>
     </ChangeDialog>
   );
 }

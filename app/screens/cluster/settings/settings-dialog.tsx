@@ -62,7 +62,7 @@ export function ApplyDialog({ cluster, onClose }: ClusterDialogProps) {
     <ChangeDialog
       onClose={onClose}
       size="xl"
-      title={`Apply the settings of ${cluster.name}`}
+      title={`Apply the plan of ${cluster.name}`}
       verb="Apply this plan"
       closeLabel="Close"
       retry={PLAN_THE_REST}

@@ -32,6 +32,10 @@ export function joining(facts: MembersFacts): Joining {
   const [apply, setApply] = handedOn<HostApply>();
   const rows = rowsOn([host], ...hostStepsOf('present', facts.cluster.place));
   const catchUp = stepName(host, 'Catch up');
+  const begun = facts.status.members.find(({ nodeId }) => nodeId === facts.begun?.nodeId);
+  const isTakenIn = begun !== undefined && begun.standing !== 'outside';
+  const isRunning = begun?.alive === true;
+  const votes = begun?.standing === 'voter';
   return {
     node,
     // `enlist` takes the lock itself, after it has stored the node, so that the node's host is locked too.
@@ -52,6 +56,7 @@ export function joining(facts: MembersFacts): Joining {
       title: 'Install the new node',
       risk: 'changesHost',
       says: `${host.name}: put runtime, program, configuration and certificates of a new node there`,
+      isDone: isRunning,
       rows: rows.slice(2, -2),
       async run({ parts, cluster }) {
         const keys = parts.keysOf(cluster.clusterId);
@@ -64,6 +69,7 @@ export function joining(facts: MembersFacts): Joining {
       title: TAKE_IN.step,
       risk: 'changesHost',
       says: 'take it into the configuration as a learner, which does not vote',
+      isDone: isTakenIn,
       rows: [TAKE_IN],
       run: (work) => takeIn(work, node()),
     },
@@ -71,6 +77,7 @@ export function joining(facts: MembersFacts): Joining {
       title: 'Start the new node',
       risk: 'changesHost',
       says: `${host.name}: start it, and wait until it has caught up`,
+      isDone: isRunning && votes,
       rows: [...rows.slice(-2), catchUp],
       async run({ parts: { nodes }, cluster: { clusterId }, run }) {
         await apply().start();
@@ -83,6 +90,7 @@ export function joining(facts: MembersFacts): Joining {
       title: PROMOTE.step,
       risk: 'changesHost',
       says: 'make it a voter',
+      isDone: votes,
       rows: [PROMOTE],
       done: () => `${node().name} votes.`,
       run: (work) => promote(work, node()),

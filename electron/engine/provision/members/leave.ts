@@ -38,6 +38,7 @@ export function leaving(facts: MembersFacts, { ifNotCleaned }: { ifNotCleaned: '
   const { member, host } = presentIn(facts);
   const { cluster } = facts;
   const [cleaning, setCleaning] = handedOn<Cleaning>();
+  const isOut = member.isLeaving && !member.isAbandoned;
   return {
     cleaning,
     // Once the node is out of the configuration, the quorum does not depend on it.
@@ -46,12 +47,14 @@ export function leaving(facts: MembersFacts, { ifNotCleaned }: { ifNotCleaned: '
       title: 'Hand leadership over',
       risk: 'stopsVoter',
       says: `hand leadership over if ${member.name} leads`,
+      isDone: isOut,
       run: (work) => refuseNewRival(work, member).then(() => handOver(work, member)),
     },
     remove: {
       title: REMOVE.step,
       risk: 'stopsVoter',
       says: `take ${member.name} out of the configuration`,
+      isDone: isOut,
       rows: [REMOVE],
       done: `${member.name} is out of ${cluster.name}.`,
       run: (work) => remove(work, member),

@@ -5,14 +5,13 @@
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import type { HostPlan } from '../../../contract/plan.ts';
 import { follow } from '../../changes/follow.ts';
-import type { CommandLog } from '../../audit/command-log.ts';
 import type { ClusterKeys } from '../../certificates/cluster-keys.ts';
 import type { StoredCluster, StoredMember } from '../../store/records.ts';
 import type { FleetStore } from '../../store/store.ts';
 import { failureOf } from '../../failures/failure.ts';
 import type { ClusterContext } from '../apply/context.ts';
-import { startedMembers } from '../rollout/phases.ts';
-import type { Rollout } from '../rollout/rollout.ts';
+import { shouldServe, startedMembers } from '../rollout/phases.ts';
+import { onAllHosts } from '../rollout/rollout.ts';
 import { clean, leave } from './leave.ts';
 import { asOnHost, finishMove, undoMove, wishOf } from './move-folders.ts';
 import { sayFolder } from './consequences.ts';
@@ -47,13 +46,19 @@ export async function abandonIn(
 
 const abandonedIn = (store: FleetStore, clusterId: string) =>
   store.listLeaving(clusterId).filter(({ isAbandoned }) => isAbandoned);
-const movingIn = (store: FleetStore, clusterId: string) =>
-  store.listMembers(clusterId).filter(({ moving }) => moving !== null);
+
+/** The nodes that are half moved or abandoned. */
+export function leftoversIn(store: FleetStore, clusterId: string): StoredMember[] {
+  return [...store.listMembers(clusterId).filter(({ moving }) => moving !== null), ...abandonedIn(store, clusterId)];
+}
+
+export function sayLeftover({ name, isAbandoned }: StoredMember): string {
+  return isAbandoned ? `remove the abandoned ${name} with its data` : `end the unfinished move of ${name}`;
+}
 
 /** The plan with one more step for each leftover. */
 export function withLeftovers(plan: ClusterPlan, parts: ClusterContext, { clusterId }: StoredCluster): ClusterPlan {
-  if (plan.refusals.length > 0) return plan;
-  const left = [...movingIn(parts.store, clusterId), ...abandonedIn(parts.store, clusterId)];
+  const left = leftoversIn(parts.store, clusterId);
   const hosts = new Map(plan.hosts.map((host) => [host.hostId, host]));
   for (const member of left) {
     const { hostId, name } = parts.hosts.get(member.hostId);
@@ -73,47 +78,45 @@ function stepFor({ name, moving, isAbandoned }: StoredMember): HostPlan['steps']
   return { ...step, change: 'update', why };
 }
 
-interface Leftovers {
-  readonly count: (rollout: Rollout) => number;
-  readonly beforeStart: (rollout: Rollout) => Promise<void>;
-  readonly afterQuorum: (rollout: Rollout) => Promise<void>;
-}
+export const countLeftovers = onAllHosts('none', {
+  title: 'Count the leftovers',
+  run: (rollout) => (rollout.changes += leftoversIn(rollout.parts.store, rollout.cluster.clusterId).length),
+});
 
-export function leftoversOf(log: CommandLog): Leftovers {
-  const workOf = ({ parts, cluster, claim, run }: Rollout) => ({ parts, cluster, claim, run, log });
-  return {
-    count: ({ parts: { store }, cluster: { clusterId } }) =>
-      movingIn(store, clusterId).length + abandonedIn(store, clusterId).length,
-    async beforeStart(rollout) {
-      for (const one of rollout.hosts.filter(({ wish }) => wish.member.moving?.isCopied === false)) {
-        const work = workOf(rollout);
-        const member = await asOnHost(work, one.wish.member);
-        if (member.moving?.isCopied) {
-          putMember(work, member);
-          one.aimAt(await wishOf(work, member));
-        } else await undoMove(work, member);
-        await one.lookAgain();
-      }
-    },
-    async afterQuorum(rollout) {
-      const { parts, cluster, run } = rollout;
-      const work = workOf(rollout);
-      const wait = { clusterId: cluster.clusterId, timeoutMs: WORKS_WITHIN_MS, signal: run.signal };
-      // The old copy stays until the node has shown that it works with the new one. The others may be a quorum earlier.
-      for (const member of startedMembers(rollout).filter(({ moving }) => moving?.isCopied)) {
-        const works = await follow(parts.nodes, wait, ({ working }) => working.includes(member.memberSlot) || null);
-        if (works) await finishMove(work, member);
-      }
-      for (const member of abandonedIn(parts.store, cluster.clusterId)) {
-        await leave(work, member);
-        // From here on it is a removed node like any other, so a host that never answers holds up no further apply.
-        const { isAbandoned: _, ...removed } = member;
-        await clean(work, removed).catch((error: unknown) => {
-          if (run.signal.aborted) throw error;
-          parts.store.putMember(removed);
-          run.recommend(failureOf(error).remedies);
-        });
-      }
-    },
-  };
-}
+export const putMovedDataBack = onAllHosts('touchesData', {
+  title: 'Put half moved data back',
+  async run(work) {
+    for (const one of work.hosts.filter(({ wish }) => wish.member.moving?.isCopied === false)) {
+      const member = await asOnHost(work, one.wish.member);
+      if (member.moving?.isCopied) {
+        putMember(work, member);
+        one.aimAt(await wishOf(work, member));
+      } else await undoMove(work, member);
+      await one.lookAgain();
+    }
+  },
+});
+
+export const removeLeftovers = onAllHosts('touchesData', {
+  title: 'Remove abandoned nodes and old copies',
+  applies: shouldServe,
+  async run(work) {
+    const { parts, cluster, run } = work;
+    const wait = { clusterId: cluster.clusterId, timeoutMs: WORKS_WITHIN_MS, signal: run.signal };
+    // The old copy stays until the node has shown that it works with the new one. The others may be a quorum earlier.
+    for (const member of startedMembers(work).filter(({ moving }) => moving?.isCopied)) {
+      const works = await follow(parts.nodes, wait, ({ working }) => working.includes(member.memberSlot) || null);
+      if (works) await finishMove(work, member);
+    }
+    for (const member of abandonedIn(parts.store, cluster.clusterId)) {
+      await leave(work, member);
+      // From here on it is a removed node like any other, so a host that never answers holds up no further apply.
+      const { isAbandoned: _, ...removed } = member;
+      await clean(work, removed).catch((error: unknown) => {
+        if (run.signal.aborted) throw error;
+        parts.store.putMember(removed);
+        run.recommend(failureOf(error).remedies);
+      });
+    }
+  },
+});

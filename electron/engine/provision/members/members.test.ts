@@ -103,7 +103,7 @@ describe('the steps', () => {
   });
 
   it('are the lines of the preview', () => {
-    expect(previewOf(remove(2)).steps).toEqual([
+    expect(previewOf(remove(2)).runs).toEqual([
       'hand leadership over if node-2 leads',
       'take node-2 out of the configuration',
       'check that a leader has a quorum, and that every working node reads a test write',

@@ -34,6 +34,7 @@ export function moving(facts: MembersFacts): Sequence {
   const { name, nodeId } = member;
   const to = change.dataFolder;
   const [move, setMove] = handedOn<Move>();
+  const wasCopied = member.moving?.isCopied === true;
   const isNotCopied = () => !move().moving.isCopied;
   const moved = () => ({ ...move().member, dataFolder: to, moving: { ...move().moving, isCopied: true } });
   let isStored = false;
@@ -45,6 +46,7 @@ export function moving(facts: MembersFacts): Sequence {
         title: 'Check the folders',
         risk: 'none',
         says: `${host.name}: check that there is enough space`,
+        isDone: wasCopied,
         rows: rowsOn([host], MOVE_STEPS.room),
         run: async (work) => setMove(await checkMove(work, member, to)),
       },
@@ -62,6 +64,7 @@ export function moving(facts: MembersFacts): Sequence {
         title: 'Prepare the stop',
         risk: 'changesHost',
         says: `hand leadership over if ${name} leads`,
+        isDone: wasCopied,
         applies: isNotCopied,
         run: (work) => prepareStop(work, member),
       },
@@ -80,6 +83,7 @@ export function moving(facts: MembersFacts): Sequence {
         title: MOVE_STEPS.copy,
         risk: 'touchesData',
         says: `${host.name}: stop ${name}, copy its data and compare the copy by SHA-256`,
+        isDone: wasCopied,
         rows: rowsOn([host], MOVE_STEPS.copy),
         applies: isNotCopied,
         run: (work) => copyData(work, move()),

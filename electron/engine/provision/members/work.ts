@@ -5,12 +5,11 @@ import type { ClusterStatus } from '../../status/cluster-status.ts';
 import { counted } from '../../status/wording.ts';
 import { loggedOf, type StoredCluster, type StoredHost, type StoredMember } from '../../store/records.ts';
 import { verifyServing, waitForQuorum } from '../apply/serving.ts';
-import { type ClusterStep, type ClusterWork, type ProvisioningParts, WHOLE } from '../rollout/rollout.ts';
+import { QUORUM, WRITE_AND_READ } from '../rollout/phases.ts';
+import { type ClusterStep, type ClusterWork, type ProvisioningParts } from '../rollout/rollout.ts';
 
 /** How long to wait for the voters before reporting how many work. */
 const HEARD_WITHIN_MS = 5000;
-const QUORUM = { ...WHOLE, step: 'Quorum' };
-const WRITE_AND_READ = { ...WHOLE, step: 'Write and read' };
 
 export type NamedHost = Pick<StoredHost, 'hostId' | 'name'>;
 

@@ -96,9 +96,9 @@ export function startGeneration(says: Partial<Record<'setAside' | 'start' | 'ser
     saying(says.setAside, { ...phase.installFiles, risk: 'touchesData' }),
     saying(says.start, phase.startNodes),
     phase.verifyHosts,
-    { ...phase.awaitQuorum, rows: [{ ...WHOLE, step: 'Quorum' }] },
+    phase.awaitQuorum,
     // It is the first write, so it makes the generation supersede the one before.
-    saying(says.serve, { ...phase.testWrite, rows: [{ ...WHOLE, step: 'Write and read' }] }),
+    saying(says.serve, phase.testWrite),
     phase.noteServing,
   ];
 }

@@ -48,6 +48,7 @@ export const setAsideDeletion: SlowChange<Order, Facts, ProvisioningParts> = {
     const deletion: ClusterStep = {
       title: 'Delete the data that was set aside',
       risk: 'touchesData',
+      says: copies.map(({ host, path, bytes }) => `${host}: delete ${path} (${formatBytes(bytes)})`),
       run: (work) => allHosts(members, (member) => deleteCopies(work, member)),
     };
     const bytes = copies.reduce((sum, copy) => sum + copy.bytes, 0);

@@ -62,12 +62,19 @@ export function checkClocks(to: Recipients, authority: string | null): ClusterSt
       remedies: [{ kind: 'checkHosts', hosts: names }],
     });
   };
-  return { title: "Compare the hosts' clocks", risk: 'none', run };
+  return {
+    title: "Compare the hosts' clocks",
+    risk: 'none',
+    says: "compare the hosts' clocks with this computer's",
+    run,
+  };
 }
 
 interface Installation {
   /** Begins the titles of its steps and rows. */
   readonly stage: string;
+  /** Its line in the preview. */
+  readonly says: string;
   readonly renews: Renews;
   /** Clients cannot connect anyway, and a restarted node would find no peer that it can trust. */
   readonly isExpired: boolean;
@@ -75,7 +82,7 @@ interface Installation {
 
 /** After these steps, each node that is not left out uses its files, or will at its next start. */
 export function installCertificates(to: CertificateHosts, installation: Installation): ClusterStep[] {
-  const { stage, renews } = installation;
+  const { stage, says, renews } = installation;
   const earlier: NodeOnHost[] = [];
   const judge = async (work: ClusterWork, one: NodeOnHost, loading: Loading): Promise<StepResult> => {
     if (loading === 'notSeen') throw notLoaded(work, one);
@@ -88,6 +95,7 @@ export function installCertificates(to: CertificateHosts, installation: Installa
   return [
     deliverFiles({
       title: `${stage}: bring the nodes their files`,
+      says,
       to,
       rows: { write: `${stage}: Certificates`, load: `${stage}: Load` },
       async filesOf({ parts, cluster }, member) {

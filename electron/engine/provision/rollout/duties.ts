@@ -65,6 +65,7 @@ export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesE
   const stored = { text: '', revision: 0 };
   const deliver = deliverFiles({
     title: 'Bring the nodes their settings',
+    says: 'bring them to the hosts that answer, whose nodes load them while they run',
     to,
     rows: { load: 'Settings' },
     filesOf: (_, member) => ({
@@ -83,6 +84,7 @@ export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesE
       {
         title: 'Store the settings',
         risk: 'changesHost',
+        says: 'store the settings on this computer',
         async run(work) {
           const file = await store(work, edit, await newest(work, nodes));
           Object.assign(stored, { text: dutiesText(file), revision: file.duties.revision });

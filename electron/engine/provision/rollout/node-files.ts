@@ -86,6 +86,7 @@ export type Loading = 'loaded' | 'down' | 'earlierRelease' | 'notSeen';
 
 interface Delivery {
   readonly title: string;
+  readonly says: string;
   readonly to: Recipients;
   /** Without `write`, one row stands for both. */
   readonly rows: { readonly write?: string; readonly load: string };
@@ -97,9 +98,10 @@ interface Delivery {
 }
 
 /** Writes the files on the hosts, and sees the nodes load them. */
-export function deliverFiles({ title, to, rows, filesOf, versionIn, judge }: Delivery): ClusterStep {
+export function deliverFiles({ title, says, to, rows, filesOf, versionIn, judge }: Delivery): ClusterStep {
   return {
     title,
+    says,
     risk: 'changesHost',
     async run(work) {
       const versions = new Map<NodeOnHost, NodeFiles['version']>();

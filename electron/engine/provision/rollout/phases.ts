@@ -23,6 +23,9 @@ import { stoppedOnPurpose } from '../../changes/stopped-nodes.ts';
 import { isAboveQuota, isMajority } from './some-hosts.ts';
 import { recordUnmanaged } from './unmanaged-members.ts';
 
+export const QUORUM = { ...WHOLE, step: 'Quorum' };
+export const WRITE_AND_READ = { ...WHOLE, step: 'Write and read' };
+
 /** Comes first, because changes by another console would look like pending changes. */
 export const readRecord = onAllHosts('none', {
   title: "Read the cluster's record",
@@ -165,9 +168,10 @@ export const verifyHosts = onAllHosts('none', {
 
 export const awaitQuorum = onAllHosts('none', {
   title: 'Wait for a quorum',
+  rows: [QUORUM],
   applies: shouldServe,
   run: ({ parts, cluster: { clusterId }, run }) =>
-    run.step({ ...WHOLE, step: 'Quorum' }, () => waitForQuorum(parts.nodes, { clusterId }, run.signal)),
+    run.step(QUORUM, () => waitForQuorum(parts.nodes, { clusterId }, run.signal)),
 });
 
 export const noteServing = onAllHosts('none', {
@@ -177,10 +181,11 @@ export const noteServing = onAllHosts('none', {
 
 export const testWrite = onAllHosts('touchesData', {
   title: 'Write a key and read it from every node',
+  rows: [WRITE_AND_READ],
   applies: shouldServe,
   run(rollout) {
     const { parts, cluster, run } = rollout;
-    return run.step({ ...WHOLE, step: 'Write and read' }, async () =>
+    return run.step(WRITE_AND_READ, async () =>
       verifyServing(
         await parts.ways.toPorts(cluster, startedMembers(rollout)),
         parts.nodes.status(cluster.clusterId),

@@ -26,8 +26,12 @@ export const restart: Change<{ clusterId: string }, Facts, ProvisioningParts> = 
       steps: [
         readRecord,
         { ...checkHosts('majority'), rows: rowsOn(hosts, 'Connect', 'Check host') },
-        refusePending(sayPending),
-        { ...restartNodes, rows: rowsOn(hosts, 'Restart node', 'Catch up') },
+        { ...refusePending(sayPending), says: 'check that no host has pending changes' },
+        {
+          ...restartNodes,
+          says: 'restart the nodes one after the other, the leader last, and wait until each has caught up',
+          rows: rowsOn(hosts, 'Restart node', 'Catch up'),
+        },
         reportHostsAway(notRestarted),
       ],
       outcome: () => `All ${counted(hosts.length, 'node')} of ${cluster.name} were restarted.`,

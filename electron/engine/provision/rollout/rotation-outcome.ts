@@ -41,6 +41,7 @@ function runningNodes({ parts, cluster }: ClusterWork, { hosts }: Progress): Nod
 export const connectAsClient = (progress: Progress): ClusterStep => ({
   title: 'Connect as a client',
   risk: 'none',
+  says: 'connect to each running node as a client',
   async run(work) {
     const files = work.parts.keysOf(work.cluster.clusterId).access();
     const [ca = '', cert = '', key = ''] = await Promise.all(

@@ -65,6 +65,14 @@ const stages: Readonly<Record<HostPhase, string>> = {
   forgetOld: 'Trust the new authority only',
 };
 
+const NEW_FILES = ["issue the clients' files of the new CA on this computer"];
+const lines: Readonly<Record<HostPhase, string>> = {
+  trustBoth: 'let the nodes trust the old and the new CA',
+  handOut: 'let the nodes that were left out trust the old and the new CA',
+  renew: 'give the nodes new keys and certificates',
+  forgetOld: 'let the nodes trust only the new CA',
+};
+
 /** Runs only inside `rotation`, which has judged conflicts and unfinished orders. */
 export const rotationRound: Change<RoundOrder, Facts, ProvisioningParts> = {
   name: 'rotationRound',
@@ -99,7 +107,7 @@ function stepsOf(course: Course): { steps: ClusterStep[]; ending: Ending } {
     // Hosts that are dead must not hold this up, because a recovery needs the key.
     const applies = (work: ClusterWork) => workingLeftOut(work, hosts).length > 0;
     const steps = [...install(course, 'trustBoth'), { ...needMajority(course, 'trustBoth'), applies }];
-    return { steps: [...steps, renewClients(course)], ending: 'keptFormer' };
+    return { steps: [...steps, renewClients(course, NEW_FILES)], ending: 'keptFormer' };
   }
   const all: readonly RotationPhase[] = round === 'renew' ? ['renew', 'settle'] : rotationPhaseSchema.options;
   const left = all.slice(resumedIn === undefined ? 0 : all.indexOf(resumedIn));
@@ -121,15 +129,20 @@ function stepsIn(course: Course, phase: RotationPhase): ClusterStep[] {
     }
     case 'handOut':
       // A pause that is asked for again brings the files to hosts that were left out.
-      return [...(hold && resumedIn === phase ? install(course, phase) : []), renewClients(course)];
+      return [
+        ...(hold && resumedIn === phase ? install(course, phase) : []),
+        renewClients(course, resumedIn === phase ? [] : NEW_FILES),
+      ];
     case 'renew':
     case 'forgetOld': {
       if (round === 'renew') return install(course, phase);
       const change = [recordAuthority(phase), ...install(course, phase)];
       return isExpired ? change : [refuseToCutOff(course, phase), ...change, needMajority(course, phase)];
     }
-    case 'settle':
-      return [settle(course), renewClients(course)];
+    case 'settle': {
+      const says = `renew the clients' certificates on this computer${course.order.clients ? '' : ' if they are due'}`;
+      return [settle(course), renewClients(course, round === 'renew' ? [says] : [])];
+    }
   }
 }
 
@@ -169,7 +182,7 @@ function install(course: Course, phase: HostPhase): ClusterStep[] {
   const note = onKeys(`${stage}: note the nodes that were left out`, (keys) =>
     keys.noteLeftOut([...hosts.leftOut.keys()].map(({ member }) => member.nodeId)),
   );
-  return [...installCertificates(hosts, { stage, renews, isExpired }), note].map((step) =>
+  return [...installCertificates(hosts, { stage, says: lines[phase], renews, isExpired }), note].map((step) =>
     inStage(course, phase, step),
   );
 }
@@ -185,11 +198,12 @@ function settle({ hosts, round }: Course): ClusterStep {
   });
 }
 
-function renewClients({ order, renewed }: Course): ClusterStep {
-  return onKeys("Renew the clients' certificates", async (keys) => {
+function renewClients({ order, renewed }: Course, says: readonly string[]): ClusterStep {
+  const step = onKeys("Renew the clients' certificates", async (keys) => {
     const all = order.clients === true && renewed.size === 0;
     for (const path of await keys.renewClients({ all })) renewed.add(path);
   });
+  return { ...step, says };
 }
 
 /** What the nodes that were reached have got from a phase, and what follows if they are too few. */

@@ -23,7 +23,7 @@ const orderedIn = (phase: Rotation['phase']): Given => ({
 
 function planOf(order: Partial<RotateOrder>, given: Given = {}) {
   const facts = { cluster, nodes: [], hasCertificates: true, isSuperseded: false, needsRepair: false, ...given };
-  const whole = { clusterId: cluster.clusterId, authority: false, hold: false, ...order };
+  const whole = { clusterId: cluster.clusterId, authority: false, hold: false, confirmName: 'orders', ...order };
   return rotation.plan(whole, { ...facts, keys: { ...healthy, ...given } });
 }
 

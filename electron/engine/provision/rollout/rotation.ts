@@ -7,8 +7,9 @@ import type { RotateOrder } from '../../../contract/certificates.ts';
 import { noAuthorityKey } from '../../certificates/cluster-keys.ts';
 import { namesInEffect } from '../../certificates/names.ts';
 import { type KeysCondition, nextRound } from '../../certificates/next-round.ts';
+import { runsOf } from '../../changes/admission.ts';
 import type { Change } from '../../changes/change.ts';
-import { refuseBeside } from '../../changes/conflicts.ts';
+import { unfinishedChange } from '../../changes/conflicts.ts';
 import { runNested } from '../../changes/runner.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { advice, asNextStep } from '../../status/advice.ts';
@@ -56,6 +57,7 @@ export const rotation: Change<Order, RotationFacts, ProvisioningParts> = {
     const progress: Progress = { hosts: certificateHosts(nodes), renewed: new Set(), ending: 'renewed' };
     const isFinished = order.finish && keys.former === 'none' && keys.rotation === null && order.ca === undefined;
     const isLost = order.authority && !keys.hasKey;
+    const refusal = refusalOf(order, facts);
     return {
       kind: 'certificatesRotate',
       title: isLost ? `Replace the CA of ${name} without its key` : `Replace the certificates of ${name}`,
@@ -66,8 +68,8 @@ export const rotation: Change<Order, RotationFacts, ProvisioningParts> = {
       steps: [
         // A console that is behind must hear that first, because it judges by outdated keys.
         { title: 'Read the record', risk: 'none', run: ({ claim }) => claim.look() },
-        { title: 'Check the order', risk: 'none', run: () => refuseOrder(order, facts) },
-        ...(isFinished ? [] : [...preparation(order, keys, progress), ...rounds(order, keys, progress)]),
+        { title: 'Check the order', risk: 'none', run: () => refusal && Promise.reject(refusal) },
+        ...(isFinished || refusal ? [] : [...preparation(order, keys, progress), ...rounds(order, facts, progress)]),
       ],
       outcome: (work) =>
         isFinished
@@ -77,30 +79,30 @@ export const rotation: Change<Order, RotationFacts, ProvisioningParts> = {
   },
 };
 
-function refuseOrder(order: Order, { cluster, keys, hasCertificates, isSuperseded }: RotationFacts): void {
+function refusalOf(order: Order, { cluster, keys, hasCertificates, isSuperseded }: RotationFacts): FailureError | null {
   const { hasKey, rotation: begun, isExpired } = keys;
   const { name } = cluster;
   if (!hasCertificates)
-    throw new FailureError({
+    return new FailureError({
       kind: 'pendingChanges',
       message: `${name} has no certificates yet.`,
       ...asNextStep(advice('Apply its plan, which creates them.', { kind: 'applyPlan', cluster: name })),
     });
   if (isSuperseded && !order.authority)
-    throw new FailureError({
+    return new FailureError({
       kind: 'rotationUnderWay',
       message: `The nodes of ${name} trust a newer CA than this console's, and clients may have moved to it. Nothing was changed.`,
       ...asNextStep(whenSuperseded(name)),
     });
-  if (!hasKey && !order.authority) throw noAuthorityKey(name);
+  if (!hasKey && !order.authority) return noAuthorityKey(name);
   if (!hasKey && order.confirmName !== name)
-    throw new FailureError({
+    return new FailureError({
       kind: 'notConfirmed',
       message: `The CA key of ${name} is not on this console. A new CA takes the cluster from any console that has that key; its name was not repeated.`,
       nextStep: `Type ${name} to confirm.`,
     });
   if (begun?.isOrdered && !order.authority && !order.finish && !isExpired)
-    refuseBeside(
+    return unfinishedChange(
       advice(
         `The CA of ${name} is being replaced. Continuing that locks out clients with the old files, so a renewal does not do it.`,
         { kind: 'continueAuthority', cluster: name },
@@ -108,8 +110,8 @@ function refuseOrder(order: Order, { cluster, keys, hasCertificates, isSupersede
       ),
     );
   const canHold = begun?.authority ? ['trustBoth', 'handOut'].includes(begun.phase) : order.authority;
-  if (!order.hold || (canHold && !order.finish)) return;
-  throw new FailureError({
+  if (!order.hold || (canHold && !order.finish)) return null;
+  return new FailureError({
     kind: 'refused',
     message: `There is no point to pause at: ${order.finish ? 'the replacement is to be finished' : begun?.authority ? 'the interrupted replacement is past it' : 'the CA is not replaced'}. Nothing was changed.`,
     nextStep: 'Replace the certificates without the pause.',
@@ -132,6 +134,7 @@ function preparation(order: Order, keys: KeysCondition, progress: Progress): Clu
   const takeIssuer: ClusterStep = {
     title: 'Put the intermediate in place',
     risk: 'changesHost',
+    says: `let ${order.ca ?? "the cluster's own CA"} sign the certificates that clients see`,
     run: (work) => bringIssuer(work, progress.issuer ?? null),
   };
   return [
@@ -144,17 +147,22 @@ function preparation(order: Order, keys: KeysCondition, progress: Progress): Clu
   ];
 }
 
-function rounds(order: Order, { hasKey }: KeysCondition, progress: Progress): ClusterStep[] {
+function rounds(order: Order, { cluster, keys }: RotationFacts, progress: Progress): ClusterStep[] {
+  const { hasKey } = keys;
   // In place of a lost key, this console's authority is the new one.
   const wanted = { authority: order.authority && hasKey, finish: order.finish ?? false };
+  const round = { ...order, wanted, progress };
   const first: ClusterStep = {
     title: 'Replace the certificates',
     risk: 'changesHost',
-    run: (work) => runNested(work, rotationRound, { order: { ...order, wanted, progress }, consent: work.consent }),
+    // After a lost key, the round depends on the certificates that the steps before it fetch.
+    says: hasKey ? runsOf(rotationRound.plan(round, { cluster, keys })) : 'bring the new CA to the nodes',
+    run: (work) => runNested(work, rotationRound, { order: round, consent: work.consent }),
   };
   const second = {
     ...first,
     title: 'Replace the CA after a renewal',
+    says: nextRound(keys, wanted) === 'renew' ? 'replace the CA' : [],
     applies: () => progress.ending === 'renewed',
   };
   return [first, ...(wanted.authority ? [second] : []), connectAsClient(progress), awaitQuorum(progress)];
@@ -197,6 +205,7 @@ const fetchNodeKeys = (hosts: Recipients): ClusterStep => ({
 const addOwnAuthority = ({ all }: Recipients): ClusterStep => ({
   title: 'Create a CA in place of the lost one',
   risk: 'changesHost',
+  says: 'create a CA on this computer',
   async run({ parts, cluster }) {
     const keys = parts.keysOf(cluster.clusterId);
     await keys.noteLeftOut(all.map(({ member }) => member.nodeId));

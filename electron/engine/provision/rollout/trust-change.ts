@@ -53,7 +53,7 @@ export const trustChange: Change<TrustQuestion, Facts, ProvisioningParts> = {
     const later = isRevocation
       ? 'A node that was left out learns of it as soon as it reaches another node. The next apply brings its host the file.'
       : 'A node that was left out goes on as before. Apply the plan once its host answers.';
-    const install = installCertificates(hosts, { stage: 'Trust', renews: 'none', isExpired: false });
+    const install = installCertificates(hosts, { stage: 'Trust', says: BRING, renews: 'none', isExpired: false });
     return {
       kind: 'certificatesRotate',
       title: meaning.title,
@@ -63,7 +63,7 @@ export const trustChange: Change<TrustQuestion, Facts, ProvisioningParts> = {
       lock: 'some',
       steps: [
         { title: 'Store the trust', risk: 'changesHost', says: meaning.runs, run: (work) => storeTrust(work, change) },
-        ...install.map((step, at) => ({ ...explained(step, notTaken), ...(at === 0 && { says: BRING }) })),
+        ...install.map((step) => explained(step, notTaken)),
         ...(isRevocation ? [] : [noteLeftOut(hosts)]),
       ],
       outcome({ run }) {
