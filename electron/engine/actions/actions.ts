@@ -9,8 +9,10 @@ import { advice, objections, textOf } from '../status/advice.ts';
 import { type ClusterStatus, clusterStatusOf } from '../status/cluster-status.ts';
 import { orderInTheWay } from '../status/unfinished-order.ts';
 import type { StoredCluster } from '../store/records.ts';
+import type { FleetStore } from '../store/store.ts';
 import type { ActionPort, ActionStep, OtherChanges } from './action-kind.ts';
 import { alreadyThere, consentToCheck, consequenceOf } from './consequence.ts';
+import type { FaultPort } from './fault-port.ts';
 import { doneSteps, keyOf, stepsLeft, storeProgress } from './progress.ts';
 import { kindOf } from './registry.ts';
 import { stepsOf } from './steps.ts';
@@ -39,7 +41,7 @@ const makesOrRemoves: ReadonlySet<string> = new Set<Operation['kind']>([
 
 const act: Change<Action, Facts, ActionContext> = {
   name: 'action',
-  observe({ faults, store }, action) {
+  observe({ faults, store }: { faults: Pick<FaultPort, 'observed'>; store: FleetStore }, action) {
     const observed = faults.observed(action.clusterId);
     const status = clusterStatusOf(observed);
     const { waitsForNobody, endsOrders } = kindOf(action);

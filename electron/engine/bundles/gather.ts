@@ -20,7 +20,7 @@ import { withoutKeyNames } from './pure/key-names.ts';
 import { scrubbed } from './pure/scrub.ts';
 import { wholeHistory } from './whole-history.ts';
 
-export interface BundleParts extends IncidentCallParts, ClusterContext {
+export interface BundleParts extends IncidentCallParts, Pick<ClusterContext, 'shipping' | 'seeds'> {
   readonly fleet: { snapshot(): FleetSnapshot };
 }
 

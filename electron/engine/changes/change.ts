@@ -14,7 +14,7 @@ import type { HostReader } from '../port/host-port.ts';
 import type { Advice } from '../status/advice.ts';
 import type { StoredCluster } from '../store/records.ts';
 import type { FleetStore } from '../store/store.ts';
-import type { NodePort } from './node-port.ts';
+import type { NodePort, NodeReader } from './node-port.ts';
 import type { PlannedStop } from './stop-obstacles.ts';
 
 export interface Change<Order, Facts, Context extends RunnerContext> {
@@ -26,8 +26,14 @@ export interface Change<Order, Facts, Context extends RunnerContext> {
   plan(order: Order, facts: Facts): Plan<Context>;
 }
 
-/** A context that can neither run a script that changes a host, nor take the lock. */
-export type Looking<Context> = Omit<Context, 'port' | 'newClaim' | 'newLock'> & { readonly port: HostReader };
+/** A context without the means to change a host: changing scripts, agents, root's shell and the lock. */
+export type Looking<Context> = Omit<
+  Context,
+  'port' | 'nodes' | 'agents' | 'privileges' | 'ledger' | 'newClaim' | 'newLock'
+> & {
+  readonly port: HostReader;
+  readonly nodes: NodeReader;
+};
 
 export interface Plan<Context extends RunnerContext> {
   readonly kind: Operation['kind'];

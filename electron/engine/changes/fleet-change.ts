@@ -7,11 +7,11 @@ import type { OperationRun, StepReport } from '../operations/operations.ts';
 import { objections } from '../status/advice.ts';
 import type { StoredCluster } from '../store/records.ts';
 import { refusedBy } from './admission.ts';
-import type { Accepted, ClaimPlace, OuterLock, Plan, RunnerContext, Step } from './change.ts';
+import type { Accepted, ClaimPlace, Looking, OuterLock, Plan, RunnerContext, Step } from './change.ts';
 import { conflictRefusals, refuseWorkOn } from './conflicts.ts';
 import { runSteps } from './run-steps.ts';
 
-export interface FleetContext extends Pick<RunnerContext, 'operations' | 'audit' | 'log'> {
+export interface FleetContext extends Pick<RunnerContext, 'operations' | 'audit' | 'port' | 'nodes' | 'log'> {
   /** Contacts no host. */
   readonly newLock: (title: string, at: ClaimPlace) => OuterLock;
 }
@@ -19,7 +19,7 @@ export interface FleetContext extends Pick<RunnerContext, 'operations' | 'audit'
 /** Like `Change`. */
 export interface FleetChange<Order, Facts, Context extends FleetContext> {
   readonly name: string;
-  observe(parts: Context, order: Order): Facts | Promise<Facts>;
+  readonly observe: (parts: Looking<Context>, order: Order) => Facts | Promise<Facts>;
   /** Pure. */
   plan(order: Order, facts: Facts): FleetPlan<Context>;
 }

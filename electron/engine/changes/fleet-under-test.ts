@@ -9,6 +9,7 @@ import { Operations } from '../operations/operations.ts';
 import { observedExample } from '../status/observed-example.ts';
 import { storedClusterSchema } from '../store/records.ts';
 import { FleetStore } from '../store/store.ts';
+import type { FleetContext } from './fleet-change.ts';
 
 export function fleetContext(clock = () => 1) {
   const dir = mkdtempSync(join(tmpdir(), 'synod-change-'));
@@ -21,7 +22,8 @@ export function fleetContext(clock = () => 1) {
     rmSync(dir, { recursive: true });
   });
   const newLock = () => ({ release: async () => {} });
-  return { ...services, store, operations, audit: new Audit({ ...services, store }), newLock };
+  const unused = {} as Pick<FleetContext, 'port' | 'nodes'>;
+  return { ...unused, ...services, store, operations, audit: new Audit({ ...services, store }), newLock };
 }
 
 export const storedExample = storedClusterSchema.parse({

@@ -5,10 +5,10 @@ import type { ClusterStatus } from '../status/cluster-status.ts';
 import type { MemberStatus } from '../status/member-status.ts';
 import type { LeaderChange } from '../telemetry/leader-changes.ts';
 import type { Wait } from '../telemetry/observations.ts';
-import type { NodePort } from './node-port.ts';
+import type { NodeReader } from './node-port.ts';
 
 /** Calls `probe` with each new status of the cluster until it returns a value. Returns null after the timeout. */
-export function follow<T>(port: NodePort, wait: Wait, probe: (status: ClusterStatus) => T | null): Promise<T | null> {
+export function follow<T>(port: NodeReader, wait: Wait, probe: (status: ClusterStatus) => T | null): Promise<T | null> {
   return port.observations.waitFor(() => probe(port.status(wait.clusterId)), wait);
 }
 
@@ -53,7 +53,7 @@ const REPORTED_WITHIN_MS = 1500;
 
 /** The first leader change after the given time. Waits briefly for the new leader's own report. null: none is known. */
 export async function leaderChangeAfter(
-  port: NodePort,
+  port: NodeReader,
   at: { clusterId: string; sinceUnixMs: number; signal: AbortSignal },
 ): Promise<LeaderChange | null> {
   const change = () => port.leaders.firstAfter(at.clusterId, at.sinceUnixMs);

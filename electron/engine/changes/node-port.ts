@@ -16,3 +16,6 @@ export interface ServicePort {
 export interface NodePort extends ServicePort {
   readonly leaders: LeaderChanges;
 }
+
+/** Sees the nodes, and cannot call them. */
+export type NodeReader = Omit<NodePort, 'agents'>;

@@ -18,7 +18,7 @@ import { canonicalJson } from '../provision/plan/canonical-json.ts';
 import { storedDuties } from '../provision/rollout/duties.ts';
 import type { StoredCluster } from '../store/records.ts';
 import type { NamedFiles } from './named-files.ts';
-import { beginPart, clusterIdOf, type FileParts, type FileWork, type Step } from './parts.ts';
+import { beginPart, clusterIdOf, type FileReader, type FileWork, type Step } from './parts.ts';
 import type { Path, ReadFile } from './read-file.ts';
 
 export interface Given {
@@ -28,7 +28,7 @@ export interface Given {
 }
 
 /** A file without the section leaves the alerts as they are. Throws FailureError `badClusterFile`. */
-export async function alertSteps(parts: FileParts, given: Given): Promise<Step[]> {
+export async function alertSteps(parts: FileReader, given: Given): Promise<Step[]> {
   const { file, refuse } = given.read;
   if (file.alerts === undefined) return [];
   const now = given.cluster && (await storedDuties(parts, given.cluster.clusterId));
@@ -139,7 +139,7 @@ async function tokenIn(
 
 /** The field `alerts`, if the cluster has receivers. */
 export async function alertEntriesOf(
-  parts: FileParts,
+  parts: FileReader,
   clusterId: string,
 ): Promise<{ alerts?: z.input<typeof alertEntries> }> {
   const now = await storedDuties(parts, clusterId);

@@ -12,7 +12,7 @@ import { canonicalJson } from '../provision/plan/canonical-json.ts';
 import { NO_DUTIES, storedDuties, type WantedDuties } from '../provision/rollout/duties.ts';
 import type { StoredCluster } from '../store/records.ts';
 import type { NamedFiles } from './named-files.ts';
-import { beginPart, clusterIdOf, type FileParts, type Step } from './parts.ts';
+import { beginPart, clusterIdOf, type FileReader, type Step } from './parts.ts';
 import type { ReadFile } from './read-file.ts';
 
 interface Given {
@@ -22,7 +22,7 @@ interface Given {
 }
 
 /** They follow the steps that make the cluster. Throws FailureError `badClusterFile`. */
-export async function backupSteps(parts: FileParts, given: Given): Promise<Step[]> {
+export async function backupSteps(parts: FileReader, given: Given): Promise<Step[]> {
   const { read, cluster } = given;
   const { name, place } = read.file;
   const change = await changeOf(given);

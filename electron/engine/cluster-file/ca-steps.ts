@@ -15,12 +15,12 @@ import { advice, objections } from '../status/advice.ts';
 import type { StoredCluster } from '../store/records.ts';
 import type { FileHost } from './file-hosts.ts';
 import type { NamedFiles } from './named-files.ts';
-import { beginPart, type FileParts, type FileWork, type Objections, type Step } from './parts.ts';
+import { beginPart, type FileReader, type FileWork, type Objections, type Step } from './parts.ts';
 import type { ReadFile } from './read-file.ts';
 
 /** The certificates that `client-cas` gives or names, as PEM. Throws FailureError `badClusterFile`. */
 export async function clientCasOf(
-  parts: FileParts,
+  parts: FileReader,
   { file, refuse }: ReadFile,
   { files, cluster }: { files: NamedFiles; cluster: StoredCluster | null },
 ): Promise<string[]> {
@@ -45,7 +45,7 @@ interface Wish {
 
 /** For a new cluster there are none, but an intermediate that this console lacks is refused. Throws FailureError `badCa`. */
 export async function caSteps(
-  { calls, keysOf, cas, clock }: FileParts,
+  { calls, keysOf, cas, clock }: FileReader,
   { file, hosts, cluster, clientCas }: Wish,
 ): Promise<{ steps: Step[] } & Objections> {
   const wanted = (await calls.cas.list()).find(({ name }) => name === file.ca)?.signed ?? null;

@@ -10,7 +10,7 @@ import { FailureError } from '../failures/failure.ts';
 import { twinsOf } from '../hosts/duplicate-host.ts';
 import { expandTilde } from '../ssh/config/tokens.ts';
 import type { StoredHost } from '../store/records.ts';
-import type { FileParts } from './parts.ts';
+import type { FileReader } from './parts.ts';
 import type { ReadFile } from './read-file.ts';
 
 export interface FileHost {
@@ -25,7 +25,7 @@ export interface FileHost {
 }
 
 /** `folder`: where relative paths start. Contacts no host. Throws FailureError `badClusterFile`, SshError. */
-export async function hostsOf(parts: FileParts, read: ReadFile, folder: string | undefined): Promise<FileHost[]> {
+export async function hostsOf(parts: FileReader, read: ReadFile, folder: string | undefined): Promise<FileHost[]> {
   const { file, refuse } = read;
   const fleet = parts.store.listHosts().map((host) => withNodeAddress(parts, host));
   const unnamed = fleet.filter((host) => !file.hosts.some(({ name }) => name === host.name));
@@ -47,7 +47,7 @@ export async function hostsOf(parts: FileParts, read: ReadFile, folder: string |
 }
 
 /** A console that has adopted a cluster may log in at another address than the one that the host's nodes have. */
-export function withNodeAddress({ store }: FileParts, host: StoredHost): StoredHost {
+export function withNodeAddress({ store }: FileReader, host: StoredHost): StoredHost {
   const { peerAddress = host.address } = host;
   const other = store
     .listMembersOnHost(host.hostId)
@@ -57,7 +57,7 @@ export function withNodeAddress({ store }: FileParts, host: StoredHost): StoredH
 
 /** null: it is relative, and the file's folder is not known. */
 export function pathOf(
-  { world }: Pick<FileParts, 'world'>,
+  { world }: Pick<FileReader, 'world'>,
   written: string,
   folder: string | undefined,
 ): string | null {
@@ -65,7 +65,7 @@ export function pathOf(
   return isAbsolute(path) ? path : folder === undefined ? null : resolve(folder, path);
 }
 
-async function configuredLogin({ hosts }: FileParts, entry: HostEntry): Promise<HostAddress> {
+async function configuredLogin({ hosts }: FileReader, entry: HostEntry): Promise<HostAddress> {
   const { name } = entry;
   const alias = entry.alias ?? (entry.address === undefined ? name : null);
   const { address, port, user } = await hosts.targets.resolve(alias ?? entry.address ?? name);
@@ -92,7 +92,7 @@ function loginOf(entry: HostEntry, auth: HostAuth | undefined, before: HostAddre
 }
 
 /** Returns the hosts that wait for an answer. Throws the failure of a new host that cannot be used, and removes that host. */
-export async function addHosts(parts: FileParts, wanted: readonly FileHost[]): Promise<HostView[]> {
+export async function addHosts(parts: FileReader, wanted: readonly FileHost[]): Promise<HostView[]> {
   const { calls, hosts } = parts;
   const waiting: HostView[] = [];
   // One by one, because they may share a jump host whose key is trusted on the way.
@@ -125,7 +125,7 @@ function ofNewHost({ name, address, alias }: HostEntry, failure: Failure): Failu
   };
 }
 
-export function isKeyUnknown({ hosts }: FileParts, { hostId }: StoredHost): boolean {
+export function isKeyUnknown({ hosts }: FileReader, { hostId }: StoredHost): boolean {
   return hosts.view(hostId).reachability.state === 'hostKeyUnknown';
 }
 
@@ -142,14 +142,14 @@ export function hasOtherLogin(stored: HostAddress, login: HostAddress): boolean 
 }
 
 /** It can be examined for a node now: the fleet has its login, its key and its addresses as the file says. */
-export function isSettled(parts: FileParts, { stored, login }: FileHost): boolean {
+export function isSettled(parts: FileReader, { stored, login }: FileHost): boolean {
   return (
     stored !== null && !isKeyUnknown(parts, stored) && differences(stored, login).every((field) => field === 'name')
   );
 }
 
 /** Trusts the keys of jump hosts and host as far as the entry gives them. Throws FailureError `hostKeyMismatch`. */
-async function trustGiven(parts: FileParts, host: HostView, entry: HostEntry): Promise<HostView> {
+async function trustGiven(parts: FileReader, host: HostView, entry: HostEntry): Promise<HostView> {
   const { hostId, name, reachability } = host;
   const { state, offeredKey } = reachability;
   if (state === 'reachable' && entry.fingerprint !== undefined) return parts.hosts.trustKey(hostId, entry.fingerprint);

@@ -5,10 +5,10 @@ import { failureOf } from '../failures/failure.ts';
 import { beginHostChange } from '../provision/host-change.ts';
 import { failureAsAdvice, objections } from '../status/advice.ts';
 import { differences, type FileHost, hasOtherLogin } from './file-hosts.ts';
-import type { FileParts, FileWork, Objections, Step } from './parts.ts';
+import type { FileReader, FileWork, Objections, Step } from './parts.ts';
 
 /** Contacts the hosts whose login stays, so that their reachability is known. Refuses a key that is not the file's. */
-export async function meetHosts({ hosts }: FileParts, wanted: readonly FileHost[]): Promise<Objections[]> {
+export async function meetHosts({ hosts }: FileReader, wanted: readonly FileHost[]): Promise<Objections[]> {
   const meet = async ({ entry, login, stored }: FileHost): Promise<Objections> => {
     if (stored === null || hasOtherLogin(stored, login)) return {};
     // A failure appears in the host's reachability.
@@ -24,7 +24,7 @@ export async function meetHosts({ hosts }: FileParts, wanted: readonly FileHost[
 }
 
 /** `clusterId`: the file's cluster. Other clusters on a changed host follow under locks of their own. */
-export async function hostSteps(parts: FileParts, wanted: readonly FileHost[], clusterId?: string): Promise<Step[]> {
+export async function hostSteps(parts: FileReader, wanted: readonly FileHost[], clusterId?: string): Promise<Step[]> {
   const steps = wanted.flatMap((host) => labelSteps(parts, host));
   // One by one, because the preview of a new address listens on the ports of the host's peers.
   for (const host of wanted) steps.push(...(await changeSteps(parts, host, clusterId)));
@@ -35,7 +35,7 @@ export function hasOtherLabels({ stored, login }: FileHost): boolean {
   return stored !== null && showLabels(stored).join() !== showLabels(login).join();
 }
 
-function labelSteps({ calls }: FileParts, host: FileHost): Step[] {
+function labelSteps({ calls }: FileReader, host: FileHost): Step[] {
   const { stored, login } = host;
   if (stored === null || !hasOtherLabels(host)) return [];
   const [was, is] = [stored, login].map((one) => showLabels(one).join(' ') || 'none');
@@ -48,7 +48,7 @@ function labelSteps({ calls }: FileParts, host: FileHost): Step[] {
 }
 
 async function changeSteps(
-  { calls }: FileParts,
+  { calls }: FileReader,
   { entry, login, stored }: FileHost,
   clusterId?: string,
 ): Promise<Step[]> {

@@ -7,7 +7,7 @@ import { advice, objections } from '../status/advice.ts';
 import type { ClusterStatus } from '../status/cluster-status.ts';
 import { type FileHost, isSettled } from './file-hosts.ts';
 import { memberChanges, type NodeChange, type PresentNode, type WantedNode } from './member-changes.ts';
-import { beginPart, type FileParts, type Objections, type Step } from './parts.ts';
+import { beginPart, type FileReader, type Objections, type Step } from './parts.ts';
 
 interface MembersWish {
   readonly file: ClusterFile;
@@ -26,7 +26,7 @@ export function wantedNode(file: ClusterFile, { entry }: FileHost): WantedNode {
   };
 }
 
-export async function memberSteps(parts: FileParts, wish: MembersWish): Promise<{ steps: Step[] } & Objections> {
+export async function memberSteps(parts: FileReader, wish: MembersWish): Promise<{ steps: Step[] } & Objections> {
   const { file, hosts, status } = wish;
   const cluster = status.cluster.name;
   const wanted = hosts.map((host) => wantedNode(file, host));
@@ -48,7 +48,7 @@ export async function memberSteps(parts: FileParts, wish: MembersWish): Promise<
   return { steps: await Promise.all(steps), ...objections([], left.map(stays)) };
 }
 
-function presentNodes({ store, hosts }: FileParts, { hosts: wanted, status, quorum }: MembersWish): PresentNode[] {
+function presentNodes({ store, hosts }: FileReader, { hosts: wanted, status, quorum }: MembersWish): PresentNode[] {
   const { clusterId } = status.cluster;
   const members = store.listNodes(clusterId);
   return members
@@ -83,7 +83,7 @@ function after({ voters, working }: AssumedQuorum, change: NodeChange, slot: num
 }
 
 async function stepOf(
-  parts: FileParts,
+  parts: FileReader,
   at: { change: NodeChange; status: ClusterStatus; assumed: AssumedQuorum; isKnown: boolean },
 ): Promise<Step> {
   const { change, status, assumed, isKnown } = at;

@@ -7,11 +7,11 @@ import type { ClusterRequest } from '../provision/rollout/planning.ts';
 import { type Advice, advice, objections } from '../status/advice.ts';
 import type { FileHost } from './file-hosts.ts';
 import { wantedNode } from './member-steps.ts';
-import { beginPart, type FileParts, type FileWork, type Steps } from './parts.ts';
+import { beginPart, type FileReader, type FileWork, type Steps } from './parts.ts';
 
 /** `isKnown`: the fleet has all hosts as the file describes them, so they can be examined. */
 export async function creation(
-  { calls, store, hosts: known }: FileParts,
+  { calls, store, hosts: known }: FileReader,
   {
     file,
     hosts,

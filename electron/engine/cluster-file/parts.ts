@@ -6,7 +6,7 @@ import type { Contract } from '../../contract/contract.ts';
 import type { Operation } from '../../contract/model.ts';
 import type { Remedy } from '../../contract/remedies.ts';
 import type { Request } from '../changes/admission.ts';
-import type { Change } from '../changes/change.ts';
+import type { Change, Looking } from '../changes/change.ts';
 import type { FleetWork } from '../changes/fleet-change.ts';
 import { beginChange } from '../changes/runner.ts';
 import type { HostChangeParts } from '../provision/host-change.ts';
@@ -23,6 +23,7 @@ export interface FileParts extends HostChangeParts {
   readonly world: ConfigWorld;
 }
 
+export type FileReader = Looking<FileParts>;
 export type FileWork = FleetWork<FileParts>;
 
 /** Begins the change that a command would begin, so the same guards hold, but under the file's lock. */

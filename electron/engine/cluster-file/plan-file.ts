@@ -14,7 +14,7 @@ import { hasOtherLogin, hostsOf, isKeyUnknown, isSettled } from './file-hosts.ts
 import { hasOtherLabels, hostSteps, meetHosts } from './host-steps.ts';
 import { namedFiles } from './named-files.ts';
 import { creation } from './new-cluster.ts';
-import type { FileParts, Objections, Steps } from './parts.ts';
+import type { FileReader, Objections, Steps } from './parts.ts';
 import { changes } from './present-cluster.ts';
 import { proxySteps } from './proxy-steps.ts';
 import { readClusterFile } from './read-file.ts';
@@ -27,7 +27,7 @@ export interface FileFacts extends Steps, Pick<FilePlan, 'newHosts' | 'survival'
 }
 
 /** Previews the change of each step. Throws FailureError `badClusterFile`. */
-export async function observeFile(parts: FileParts, given: GivenFile): Promise<FileFacts> {
+export async function observeFile(parts: FileReader, given: GivenFile): Promise<FileFacts> {
   const read = readClusterFile(given.text, given.source);
   const { file } = read;
   const hosts = await hostsOf(parts, read, given.folder);

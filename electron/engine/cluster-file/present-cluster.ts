@@ -16,7 +16,7 @@ import { applyStep, settingDifferences } from './apply-step.ts';
 import { type FileHost, isSettled } from './file-hosts.ts';
 import { hasOtherLabels } from './host-steps.ts';
 import { memberSteps, wantedNode } from './member-steps.ts';
-import type { FileParts, Objections, Steps } from './parts.ts';
+import type { FileReader, Objections, Steps } from './parts.ts';
 import { orderBeforeApply, unfinishedGeneration } from '../status/unfinished-order.ts';
 
 /** An engine that has just started needs this long for the first samples of a slow host. */
@@ -33,7 +33,7 @@ interface Wish {
 /** A member, and its host in the file. `answers`: now, or presumably once its host is changed. */
 type Placed = MemberStatus & { readonly host: FileHost | undefined; readonly answers: boolean };
 
-export async function changes(parts: FileParts, wish: Wish): Promise<Steps> {
+export async function changes(parts: FileReader, wish: Wish): Promise<Steps> {
   const { file, hosts, cluster } = wish;
   const refusals = unchangeable(parts, wish);
   if (refusals.length > 0) return { steps: [], onHosts: null, objections: [objections(refusals, [])] };
@@ -80,7 +80,7 @@ export async function changes(parts: FileParts, wish: Wish): Promise<Steps> {
   return { steps, onHosts: looked?.changes ? looked : null, objections: others };
 }
 
-function unchangeable({ operations, store, nodes }: FileParts, { file, hosts, cluster }: Wish): Advice[] {
+function unchangeable({ operations, store, nodes }: FileReader, { file, hosts, cluster }: Wish): Advice[] {
   const { name, clusterId, place } = cluster;
   const conflicts = conflictRefusals(operations, { cluster });
   if (conflicts.length > 0) return conflicts;
@@ -107,7 +107,7 @@ function unchangeable({ operations, store, nodes }: FileParts, { file, hosts, cl
 }
 
 /** The status after the hosts that answer have reported their nodes. */
-async function heard({ nodes, hosts, store }: FileParts, cluster: StoredCluster): Promise<ClusterStatus> {
+async function heard({ nodes, hosts, store }: FileReader, cluster: StoredCluster): Promise<ClusterStatus> {
   const { clusterId, lifecycle } = cluster;
   const unasked = store
     .listNodes(clusterId)
@@ -124,7 +124,7 @@ async function heard({ nodes, hosts, store }: FileParts, cluster: StoredCluster)
 
 /** The plan of the hosts with the file's settings. null: it would object to what earlier steps clear away. */
 async function lookAtHosts(
-  parts: FileParts,
+  parts: FileReader,
   { file, hosts: wanted, cluster }: Wish,
   { placed, needsStart }: { placed: readonly Placed[]; needsStart: boolean },
 ): Promise<ClusterPlan | null> {
@@ -168,7 +168,7 @@ function changesLeaderSite({ settings: { settings } }: ClusterFile, host: FileHo
   );
 }
 
-function whyAway({ hosts }: FileParts, { hostId }: Placed): Advice[] {
+function whyAway({ hosts }: FileReader, { hostId }: Placed): Advice[] {
   const { name, reachability } = hosts.view(hostId);
   const why = reachability.failure === null ? [] : [failureAsAdvice(reachability.failure)];
   return [

@@ -5,10 +5,10 @@ import { keptPassword, proxySettingsOf, withProxy } from '../alerts/proxy.ts';
 import { canonicalJson } from '../provision/plan/canonical-json.ts';
 import { NO_DUTIES, storedDuties, type WantedDuties } from '../provision/rollout/duties.ts';
 import type { Given } from './alert-steps.ts';
-import { beginPart, clusterIdOf, type FileParts, type FileWork, type Step } from './parts.ts';
+import { beginPart, clusterIdOf, type FileReader, type FileWork, type Step } from './parts.ts';
 
 /** A file without the entry leaves the proxy as it is. Throws FailureError `badClusterFile`. */
-export async function proxySteps(parts: FileParts, given: Given): Promise<Step[]> {
+export async function proxySteps(parts: FileReader, given: Given): Promise<Step[]> {
   const { file } = given.read;
   if (file.proxy === undefined) return [];
   const now = (given.cluster && (await storedDuties(parts, given.cluster.clusterId))) ?? NO_DUTIES;

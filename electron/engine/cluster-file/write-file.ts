@@ -14,12 +14,12 @@ import type { StoredHost, StoredMember } from '../store/records.ts';
 import { alertEntriesOf } from './alert-steps.ts';
 import { backupEntriesOf } from './backup-steps.ts';
 import { withNodeAddress } from './file-hosts.ts';
-import type { FileParts } from './parts.ts';
+import type { FileReader } from './parts.ts';
 
 type NodeEntries = Pick<HostEntry, 'peer-port' | 'client-port' | 'data-dir'>;
 
 /** Throws FailureError `notFound`. */
-export async function writeFile(parts: FileParts, clusterId: string): Promise<string> {
+export async function writeFile(parts: FileReader, clusterId: string): Promise<string> {
   const cluster = parts.store.cluster(clusterId);
   // While a node is replaced on its own host, the later one counts.
   const members = [...new Map(parts.store.listMembers(clusterId).map((member) => [member.hostId, member])).values()];
@@ -66,7 +66,7 @@ function fromHome(path: string, home: string): string {
   return whole.startsWith(`${home}${sep}`) ? `~${whole.slice(home.length).replaceAll(sep, '/')}` : path;
 }
 
-async function hostEntry({ hosts, world }: FileParts, host: StoredHost): Promise<HostEntry> {
+async function hostEntry({ hosts, world }: FileReader, host: StoredHost): Promise<HostEntry> {
   const { name, address, port, user, auth, alias, via, transport } = host;
   const [fingerprint] = fingerprintsOf((await hosts.targets.knownKeys(host)).lines);
   // The file is useful without them, too.

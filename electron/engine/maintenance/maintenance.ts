@@ -1,5 +1,6 @@
 /** Puts a host into maintenance, and ends it. A second change of the host could release the turn that the first relies on. */
 import { formatDuration } from '../../../cluster-node/contract/wording.ts';
+import type { Looking } from '../changes/change.ts';
 import type { FleetChange, FleetContext, FleetStep } from '../changes/fleet-change.ts';
 import type { Hosts } from '../hosts/hosts.ts';
 import type { StoredMember } from '../store/records.ts';
@@ -18,7 +19,7 @@ interface Facts {
   readonly members: readonly StoredMember[];
 }
 
-function observe({ hosts, store }: MaintenanceParts, { hostId }: Order): Facts {
+function observe({ hosts, store }: Looking<MaintenanceParts>, { hostId }: Order): Facts {
   return { host: hosts.get(hostId).name, members: store.listMembersOnHost(hostId) };
 }
 

@@ -7,7 +7,7 @@ import { hasOwnNetwork, nodeAddressesOf } from '../../contract/host-network.ts';
 import type { HostChange, HostChangePreview } from '../../contract/host-change.ts';
 import type { Operation } from '../../contract/model.ts';
 import { runsOf } from '../changes/admission.ts';
-import type { Accepted, Change } from '../changes/change.ts';
+import type { Accepted, Change, Looking } from '../changes/change.ts';
 import { conflictRefusals, refuseConflict } from '../changes/conflicts.ts';
 import { refuseOutdated } from '../changes/consent.ts';
 import { beginFleetChange, type FleetChange } from '../changes/fleet-change.ts';
@@ -45,6 +45,8 @@ export interface HostChangeParts extends ProvisioningParts {
   /** Why the hosts of its peers would not reach its nodes at the wanted address. */
   readonly closedPathsTo: (wanted: StoredHost, gathered: GatheredFacts) => Promise<string[]>;
 }
+
+type Reader = Looking<HostChangeParts>;
 
 interface Order {
   readonly change: HostChange;
@@ -132,7 +134,7 @@ const hostChange: FleetChange<Order, Facts, HostChangeParts> = {
 };
 
 /** Tries the new login and changes nothing. Throws FailureError `notFound`. */
-export async function previewHostChange(parts: HostChangeParts, change: HostChange): Promise<HostChangePreview> {
+export async function previewHostChange(parts: Reader, change: HostChange): Promise<HostChangePreview> {
   const order = { change, why: null };
   const facts = await observe(parts, order);
   return { ...judgeHostChange(facts), runs: runsOf(hostChange.plan(order, facts)) };
@@ -157,7 +159,7 @@ export async function beginHostChange(
   }
 }
 
-async function observe(parts: HostChangeParts, { change, whole }: Order): Promise<Facts> {
+async function observe(parts: Reader, { change, whole }: Order): Promise<Facts> {
   const askedBy = whole?.asPart.askedBy;
   const { hosts, store } = parts;
   const { hostId, secret: _secret, fingerprint: _fingerprint, consents: _consents, ...given } = change;
@@ -177,7 +179,7 @@ async function observe(parts: HostChangeParts, { change, whole }: Order): Promis
 type Carrying = Move & { readonly carried: readonly StoredMember[] };
 
 async function observeCluster(
-  parts: HostChangeParts,
+  parts: Reader,
   cluster: StoredCluster,
   { askedBy, ...move }: Carrying & { readonly askedBy: string | undefined },
 ): Promise<Facts['clusters'][number]> {
@@ -193,7 +195,7 @@ async function observeCluster(
 
 /** Once stored, such an address would stay among the node's former ones, and no certificate could be issued for it. */
 async function whyUnsignable(
-  parts: HostChangeParts,
+  parts: Reader,
   { clusterId, name, settings }: StoredCluster,
   { carried, wanted }: Carrying,
 ): Promise<Advice[]> {
@@ -203,13 +205,13 @@ async function whyUnsignable(
   return unsignableMove(await parts.keysOf(clusterId).issuer(), { ...at, before, moved: moved(parts, before, wanted) });
 }
 
-function moved({ store }: HostChangeParts, member: StoredMember, wanted: StoredHost): StoredMember {
+function moved({ store }: Reader, member: StoredMember, wanted: StoredHost): StoredMember {
   const isSettled = store.getCluster(member.clusterId)?.lifecycle === 'provisioned';
   return movedTo(member, nodeAddressesOf(wanted), isSettled);
 }
 
 /** The cluster is incomplete until it has followed, even if that never begins. */
-function storeMove(parts: HostChangeParts, member: StoredMember, wanted: StoredHost): void {
+function storeMove(parts: Reader, member: StoredMember, wanted: StoredHost): void {
   const { store } = parts;
   store.putMember(moved(parts, member, wanted));
   const cluster = store.cluster(member.clusterId);
@@ -218,7 +220,7 @@ function storeMove(parts: HostChangeParts, member: StoredMember, wanted: StoredH
 }
 
 /** Asks the cluster's other hosts, if its nodes are to follow now. */
-async function hostsAway({ hosts, store }: HostChangeParts, cluster: StoredCluster, move: Move): Promise<string[]> {
+async function hostsAway({ hosts, store }: Reader, cluster: StoredCluster, move: Move): Promise<string[]> {
   if (!move.moves || unfinishedGeneration(cluster) !== null) return [];
   const others = store.listMembers(cluster.clusterId).filter(({ hostId }) => hostId !== move.before.hostId);
   const away: string[] = [];
@@ -231,7 +233,7 @@ async function hostsAway({ hosts, store }: HostChangeParts, cluster: StoredClust
 
 type Placed = Carrying & { readonly clusters: readonly StoredCluster[] };
 
-async function tryLogin(parts: HostChangeParts, move: Placed, change: HostChange): Promise<TriedLogin> {
+async function tryLogin(parts: Reader, move: Placed, change: HostChange): Promise<TriedLogin> {
   const { secret = null, fingerprint = null } = change;
   try {
     const gathered = await parts.hosts.tryOut({ wanted: move.wanted, secret, fingerprint });
@@ -243,7 +245,7 @@ async function tryLogin(parts: HostChangeParts, move: Placed, change: HostChange
 }
 
 async function unfitAddresses(
-  { hosts, closedPathsTo }: HostChangeParts,
+  { hosts, closedPathsTo }: Reader,
   { before, wanted, carried, clusters }: Placed,
   is: GatheredFacts,
 ): Promise<Advice[]> {

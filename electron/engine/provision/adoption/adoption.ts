@@ -14,7 +14,7 @@ import { conflictOf } from '../../changes/conflicts.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../store/records.ts';
 import type { FleetStore } from '../../store/store.ts';
-import type { ClusterContext } from '../apply/context.ts';
+import type { ApplyContext, ClusterContext } from '../apply/context.ts';
 import type { ClusterRecord } from '../record/cluster-record.ts';
 import { keepKnownRecord, knownRecord } from '../record/known-records.ts';
 import { keepAuthorities, keepNodeKeys, newestDuties } from './adopted-keys.ts';
@@ -43,7 +43,7 @@ export async function lookToAdopt(parts: ClusterContext, request: AdoptionReques
  * `digest`: digest of the approved record. Returns what was adopted. Throws the errors of `lookToAdopt`, and
  * FailureError `busy`, `recordChanged`.
  */
-export async function adopt(parts: ClusterContext, request: AdoptionRequest & { digest: string }): Promise<Adoption> {
+export async function adopt(parts: ApplyContext, request: AdoptionRequest & { digest: string }): Promise<Adoption> {
   const looked = await look(parts, request, { withKeys: true });
   const { view, record, found, trusted } = looked;
   const running = conflictOf(parts.operations, { cluster: view });

@@ -4,11 +4,11 @@ import type { Adoption, AdoptionRequest } from '../../../contract/adoption.ts';
 import { noAuthorityKey } from '../../certificates/cluster-keys.ts';
 import { fingerprintOf } from '../../certificates/validity.ts';
 import { FailureError } from '../../failures/failure.ts';
-import type { ClusterContext } from '../apply/context.ts';
+import type { ApplyContext, ClusterContext } from '../apply/context.ts';
 import { adopt } from './adoption.ts';
 import { openAuthority, sealAuthority } from './sealed-keys.ts';
 
-export function adoptCluster(parts: ClusterContext, request: AdoptionRequest & { digest: string }): Promise<Adoption> {
+export function adoptCluster(parts: ApplyContext, request: AdoptionRequest & { digest: string }): Promise<Adoption> {
   return parts.audit.act(
     { kind: 'clusterAdopt', title: 'Take over a cluster from its hosts' },
     () => adopt(parts, request),

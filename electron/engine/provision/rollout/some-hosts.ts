@@ -1,6 +1,6 @@
 /** Helps to change a cluster if some hosts do not answer or it takes no writes. */
 import { follow } from '../../changes/follow.ts';
-import type { NodePort } from '../../changes/node-port.ts';
+import type { NodeReader } from '../../changes/node-port.ts';
 import { type ClusterStatus, isServing } from '../../status/cluster-status.ts';
 
 const SERVES_WITHIN_MS = 10_000;
@@ -18,7 +18,7 @@ export function isAboveQuota({ members, working }: ClusterStatus): boolean {
 }
 
 /** True if the cluster has worked before but takes no writes now. Then work on the reachable hosts cannot make it worse. */
-export async function hasStoppedWriting(port: NodePort, clusterId: string, signal: AbortSignal): Promise<boolean> {
+export async function hasStoppedWriting(port: NodeReader, clusterId: string, signal: AbortSignal): Promise<boolean> {
   const wait = { clusterId, timeoutMs: SERVES_WITHIN_MS, signal };
   const serving = await follow(port, wait, (now) => (isServing(now) ? now : null));
   if (serving !== null) return isAboveQuota(serving);
