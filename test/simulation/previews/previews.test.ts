@@ -1,0 +1,19 @@
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Worker } from 'node:worker_threads';
+import { expect, onTestFinished, test } from 'vitest';
+import type { Compared } from './calm-day.ts';
+
+test('each change runs the steps that its preview has shown', { timeout: 300_000 }, async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'synod-previews-'));
+  const worker = new Worker(new URL('./worker.ts', import.meta.url), { workerData: folder });
+  onTestFinished(async () => {
+    await worker.terminate();
+    rmSync(folder, { recursive: true, force: true });
+  });
+  const [compared] = (await once(worker, 'message')) as [Compared[]];
+  expect(compared.filter(({ ran }) => ran.length === 0)).toEqual([]);
+  for (const { title, previewed, ran } of compared) expect.soft(previewed, title).toEqual(ran);
+});
