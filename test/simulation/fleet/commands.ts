@@ -2,11 +2,13 @@
 import type { Random } from '../../../cluster-node/basics/random.ts';
 import type { Offer } from '../../../electron/contract/actions.ts';
 import { type Backup, deleteSetAside, recover, restore, undoRestore } from './data-orders.ts';
+import { OPENINGS, type Opening } from './openings.ts';
 import type { Order } from './order.ts';
 import * as order from './orders.ts';
 import * as setting from './setting-orders.ts';
 
 export interface Theme {
+  readonly opening?: Opening | undefined;
   /** A command that stands twice is drawn twice as often. */
   readonly commands: readonly Draw[];
   /** The chances that the majority is lost before a command, and that another command is given beside it. */
@@ -21,6 +23,7 @@ export interface Theme {
 }
 
 const OFF_THEME_CHANCE = 0.2;
+const OPENING_EVERY = 5;
 
 /** The arguments that a command may take, already drawn. */
 export interface Choice {
@@ -105,6 +108,7 @@ const THEMES: readonly Theme[] = [
       () => order.rotate({ authority: true, hold: true }),
       () => order.apply,
       ({ random }) => setting.revoke(random.integer(0x1000, 0x7fff)),
+      () => setting.trustCompanyClients,
       ({ random }) => setting.keepBackups(random.integer(1, 20)),
       ({ random }) => setting.alertAfter(random.integer(20, 60)),
     ],
@@ -132,12 +136,13 @@ function drawOffered({ offers, random }: Choice): Order {
   return plain.length === 0 ? order.look : order.offered(random.pick(plain));
 }
 
-/** Seeds take the themes in turn. `action`: a kind of action to draw most of the time instead. */
+/** Seeds take the themes and the openings in turn. `action`: a kind of action to draw most of the time instead. */
 export function themeOf(seed: number, action?: string): Theme {
   const draw: Draw = (choice) =>
     drawOffered({ ...choice, offers: choice.offers.filter((one) => one.action.kind === action) });
   if (action !== undefined) return { ...USUAL, steps: [[1, 4]], commands: [draw] };
-  return THEMES.at(seed % THEMES.length) as Theme;
+  const opening = seed % OPENING_EVERY === 0 ? OPENINGS.at((seed / OPENING_EVERY) % OPENINGS.length) : undefined;
+  return { ...(THEMES.at(seed % THEMES.length) as Theme), opening };
 }
 
 /** The theme with at most three of its commands. */

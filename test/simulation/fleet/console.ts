@@ -40,7 +40,7 @@ interface ConsoleParts {
   readonly name: string;
   readonly world: World;
   readonly watcher: Watcher;
-  /** Tells the nodes' programs apart. They all behave alike. */
+  /** Tells the nodes' programs apart. Release 0 loads certificates only at its start. The others behave alike. */
   readonly release: number;
 }
 

@@ -7,6 +7,7 @@ import { drawCommand, type Theme } from './commands.ts';
 import { type Backup, backUp, recover } from './data-orders.ts';
 import { drawHabits, type Habits } from './habits.ts';
 import { Incident } from './incident.ts';
+import type { Opening } from './openings.ts';
 import { type Mishaps, Operator, type Point } from './operator.ts';
 import { differsBy, type Order, type Seat } from './order.ts';
 import * as order from './orders.ts';
@@ -31,7 +32,7 @@ export class Day {
   constructor(world: World, checks: Checks, theme: Theme) {
     this.#world = world;
     this.#checks = checks;
-    this.#first = new Operator('ann', { world, checks });
+    this.#first = new Operator('ann', { world, checks, release: theme.opening?.release });
     this.#operators = [this.#first];
     this.#creation = order.create(world.names.slice(0, -1));
     this.#backup = { path: join(world.folder, 'backup'), orderedAtMs: 0 };
@@ -45,16 +46,18 @@ export class Day {
     for (let count = 0; count < 2; count++)
       clients.addLocker({ everyMs: 1500, leaseSeconds: this.#habits.leaseSeconds });
     watchVerdicts(this.#world, this.#first);
-    await this.#addHosts(this.#first);
+    await this.#first.addHosts();
     await this.#playOrder(this.#first, this.#creation, {
-      killAt: random.chance(0.2) ? { step: random.integer(1, 20) } : undefined,
+      killAt: random.chance(0.2) ? { step: random.integer(1, 22) } : undefined,
     });
     await this.#mend();
     this.#backup = { ...this.#backup, orderedAtMs: this.#world.scheduler.nowMs };
     await this.#playOrder(this.#first, backUp(this.#backup), {});
-    if (random.chance(Math.min(0.5, this.#habits.beside))) await this.#addOperator();
+    const { opening } = this.#habits;
+    if (opening !== undefined) await this.#open(opening);
+    else if (random.chance(Math.min(0.5, this.#habits.beside))) await this.#addOperator();
     this.#world.flakiness = random.chance(0.2) ? 0.02 : 0;
-    for (let rounds = random.integer(3, 5); rounds > 0; rounds--) {
+    for (let rounds = opening ? random.integer(0, 2) : random.integer(3, 5); rounds > 0; rounds--) {
       await this.#round();
       // No remedy can choose between them.
       if (this.#checks.hasTwoClusters) return this.#world.story.count('days that end with two clusters');
@@ -72,6 +75,16 @@ export class Day {
 
   close(): void {
     for (const operator of this.#operators) operator.close();
+  }
+
+  async #open(opening: Opening): Promise<void> {
+    const [world, operator] = [this.#world, this.#first];
+    const { found, hosts } = await operator.look();
+    const nodes = world.random
+      .shuffled(found?.nodes ?? [])
+      .map((node) => ({ ...node, host: hosts.find(({ hostId }) => hostId === node.hostId)?.name ?? '' }));
+    const play = (given: Order, mishaps: Mishaps) => this.#playOrder(operator, given, mishaps);
+    await opening.play({ world, operator, nodes, backup: this.#backup, play });
   }
 
   /** After a destruction. It comes after the check of the lock, because leases go on in a new cluster. */
@@ -218,7 +231,7 @@ export class Day {
     if (!found?.nodes.length) return order.look;
     const node = random.pick(found.nodes);
     const { name: host = '', address = '' } = hosts.find(({ hostId }) => hostId === node.hostId) ?? {};
-    const otherAddress = this.#world.hosts.at(address)?.addresses.find((one) => one !== address) ?? address;
+    const otherAddress = this.#world.otherAddressOf(address);
     const freeHost = hosts.find(({ nodeIds }) => nodeIds.length === 0)?.name ?? host;
     return drawCommand(this.#habits, { random, node, host, freeHost, otherAddress, offers, backup: this.#backup });
   }
@@ -250,14 +263,10 @@ export class Day {
     return random.chance(0.75) ? { step: random.integer(from, to) } : { script: random.integer(from, 3 * to) };
   }
 
-  async #addHosts(operator: Operator): Promise<void> {
-    for (const name of this.#world.names) await operator.use((calls) => calls.hosts.add(this.#world.loginOf(name)));
-  }
-
   async #addOperator(): Promise<void> {
     const second = new Operator('bob', { world: this.#world, checks: this.#checks });
     this.#operators.push(second);
-    await this.#addHosts(second);
+    await second.addHosts();
     const clusterId = (await this.#first.look()).found?.clusterId ?? CLUSTER;
     const { sealed } = await this.#first.use((calls) =>
       calls.clusters.exportKeys({ clusterId, passphrase: PASSPHRASE }),

@@ -11,8 +11,8 @@ import { CLUSTER, type World } from './world.ts';
 const COMMAND_WITHIN_MS = 30 * 60_000;
 const SAMPLES_WITHIN_MS = 5000;
 
-/** The n-th step or script of a command, counted from 1. */
-export type Point = { readonly step: number } | { readonly script: number };
+/** The n-th step or script of a command, counted from 1. `from`: the step at which the count begins. */
+export type Point = { readonly step: number; readonly from?: string } | { readonly script: number };
 
 export interface Mishaps {
   /** Runs while the question is open. */
@@ -32,9 +32,9 @@ interface Result {
 
 interface UnderWay {
   readonly mishaps: Mishaps;
-  steps: number;
+  /** Those that have begun. */
+  readonly steps: string[];
   scripts: number;
-  step: string | null;
   readonly ended: Promise<void>;
 }
 
@@ -47,12 +47,17 @@ export class Operator {
   readonly #checks: Checks;
   /** The commands to which the operator has said yes. */
   readonly #underWay = new Set<UnderWay>();
-  #release = 1;
+  #release: number;
+  #computers = 1;
   /** Counts the commands that have not ended, also those that still ask. */
   #giving = 0;
   #console: SimulatedConsole | null = null;
 
-  constructor(name: string, { world, checks }: { world: World; checks: Checks }) {
+  constructor(
+    name: string,
+    { world, checks, release = 1 }: { world: World; checks: Checks; release?: number | undefined },
+  ) {
+    this.#release = release;
     this.name = name;
     this.#world = world;
     this.#checks = checks;
@@ -96,6 +101,18 @@ export class Operator {
     return result;
   }
 
+  async addHosts(): Promise<void> {
+    for (const name of this.#world.names) await this.use((calls) => calls.hosts.add(this.#world.loginOf(name)));
+  }
+
+  /** The next console knows only the hosts. */
+  async loseComputer(): Promise<void> {
+    this.#world.story.tell(`${this.name}'s computer is lost`);
+    this.close();
+    this.#computers += 1;
+    await this.addHosts();
+  }
+
   close(): void {
     this.#console?.kill();
   }
@@ -119,7 +136,7 @@ export class Operator {
     if (mishaps.beforeAnswer || preview.outage)
       story.tell(`${this.name}:   yes${preview.outage ? ', to an outage' : ''}`);
     const { promise: ended, resolve } = Promise.withResolvers<void>();
-    const underWay = { mishaps, steps: 0, scripts: 0, step: null, ended };
+    const underWay = { mishaps, steps: [], scripts: 0, ended };
     const end = this.#checks.accept(preview, { shownAtMs, clusterId: seat.found?.clusterId });
     this.#underWay.add(underWay);
     try {
@@ -141,7 +158,7 @@ export class Operator {
   }
 
   #failed({ kind, message, remedies }: Failure, cause?: unknown): Result {
-    if (kind === 'internal')
+    if (kind === 'internal' || kind === 'badInput')
       this.#world.story.fail('no internal error', cause instanceof Error ? stackOf(cause) : message);
     return { state: 'failed', text: `(${kind}) ${message}`, remedies };
   }
@@ -160,7 +177,12 @@ export class Operator {
       },
       onError: (error) => story.fail('no internal error', stackOf(error)),
     };
-    const console = new SimulatedConsole({ name: this.name, world: this.#world, watcher, release: this.#release });
+    const console = new SimulatedConsole({
+      name: `${this.name}-${this.#computers}`,
+      world: this.#world,
+      watcher,
+      release: this.#release,
+    });
     this.#console = console;
     // Like a command, it waits for the first reports of the hosts.
     for (let waitedMs = 0; waitedMs < SAMPLES_WITHIN_MS; waitedMs += 250) {
@@ -176,12 +198,13 @@ export class Operator {
     if (step !== null) story.note(`${this.name}:     ${step}`);
     if (step !== null) story.count(`begun ${step}`);
     for (const underWay of this.#underWay) {
-      const point = step === null ? { script: ++underWay.scripts } : { step: ++underWay.steps };
-      underWay.step = step ?? underWay.step;
+      if (step === null) underWay.scripts += 1;
+      else underWay.steps.push(step);
+      const isAt = (point: Point) => 'script' in point === (step === null) && isLast(point, underWay);
       const { killAt, killsAtNewSteps = 0, events = [] } = underWay.mishaps;
-      for (const { at, happen } of events) if (isSame(at, point)) scheduler.after(0, happen);
+      for (const { at, happen } of events) if (isAt(at)) scheduler.after(0, happen);
       const isNew = step !== null && story.seen[`interrupted ${step}`] === undefined;
-      if (!(killAt && isSame(killAt, point)) && !(isNew && random.chance(killsAtNewSteps))) continue;
+      if (!(killAt && isAt(killAt)) && !(isNew && random.chance(killsAtNewSteps))) continue;
       if (step !== null && random.chance(0.7)) this.#kill(underWay);
       else scheduler.after(random.gap(step === null ? 5 : 300), () => this.#kill(underWay));
     }
@@ -190,8 +213,9 @@ export class Operator {
   #kill(underWay: UnderWay): void {
     if (!this.#underWay.has(underWay) || !this.#console?.isAlive) return;
     const { story } = this.#world;
-    story.tell(`${this.name}'s console is killed${underWay.step === null ? '' : ` at "${underWay.step}"`}`);
-    if (underWay.step !== null) story.count(`interrupted ${underWay.step}`);
+    const step = underWay.steps.at(-1);
+    story.tell(`${this.name}'s console is killed${step === undefined ? '' : ` at "${step}"`}`);
+    if (step !== undefined) story.count(`interrupted ${step}`);
     this.#console.kill();
   }
 }
@@ -202,8 +226,9 @@ async function seatAt(calls: Calls): Promise<Seat> {
   return { calls, hosts, found, offers: found ? await calls.actions.offers({ clusterId: found.clusterId }) : [] };
 }
 
-function isSame(one: Point, other: Point): boolean {
-  return JSON.stringify(one) === JSON.stringify(other);
+function isLast(point: Point, { steps, scripts }: UnderWay): boolean {
+  if ('script' in point) return point.script === scripts;
+  return point.from === undefined ? steps.length === point.step : steps.at(-point.step) === point.from;
 }
 
 export function stackOf(error: unknown): string {

@@ -85,12 +85,16 @@ export const restart: Order = {
   }),
 };
 
+/** Two CAs are trusted until the operator finishes the replacement. */
+export const waitsForClients: NonNullable<Order['hasEnded']> = (now) =>
+  now?.unfinished.length === 1 && now.quorum.working === now.quorum.voters;
+
 export function rotate(order: Partial<RotateOrder>): Order {
   return {
     title: `rotate certificates ${Object.keys(order).join(', ')}`.trim(),
     renewsClients: true,
     keepsWriting: true,
-    ...(order.hold && { hasEnded: (now) => now?.unfinished.length === 1 && now.quorum.working === now.quorum.voters }),
+    ...(order.hold && { hasEnded: waitsForClients }),
     preview: atCluster(({ calls, cluster, clusterId }) => {
       const consent = consentToRestarts(cluster);
       const request = { clusterId, authority: false, hold: false, confirmName: CLUSTER, why, consent, ...order };

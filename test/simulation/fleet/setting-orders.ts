@@ -1,9 +1,14 @@
 /** The commands that change a host, or what running nodes are told. */
 import { parse, stringify } from 'yaml';
 import type { HostEntry } from '../../../electron/contract/cluster-file-format.ts';
+import { createAuthority } from '../../../electron/engine/certificates/certificates.ts';
 import { atCluster, differsBy, hostIdOf, type Order, type SeatAtCluster } from './order.ts';
+import { rotate } from './orders.ts';
+import { inWorld, ofEachSeed } from './virtual/virtual-time.ts';
 
 const why = null;
+const COMPANY = 'company';
+const companyCa = ofEachSeed(() => inWorld(() => createAuthority(COMPANY, Date.now())));
 
 export function reboot(host: string): Order {
   return {
@@ -81,6 +86,27 @@ export function revoke(serial: number): Order {
     preview: atCluster(({ calls, clusterId }) => ({ run: () => calls.cas.change({ clusterId, change, why }) })),
   };
 }
+
+export const trustCompanyClients: Order = {
+  title: "admit the clients of the company's CA",
+  preview: atCluster(async ({ calls, clusterId }) => {
+    const files = [(await companyCa()).certificate];
+    return { run: () => calls.cas.change({ clusterId, change: { kind: 'clientCaAdd', files }, why }) };
+  }),
+};
+
+const underCompany = rotate({ ca: COMPANY, authority: true });
+
+export const useCompanyCa: Order = {
+  ...underCompany,
+  async preview(seat) {
+    const { certificate, key } = await companyCa();
+    const files = [certificate, key];
+    if ((await seat.calls.cas.list()).length === 0)
+      await seat.calls.cas.add({ name: COMPANY, files, passphrase: null });
+    return underCompany.preview(seat);
+  },
+};
 
 export function keepBackups(days: number): Order {
   return {

@@ -31,9 +31,10 @@ export async function simulateFleet({ seed, control, action, hasTrace }: FleetJo
   const failUnlessKilled = (error: unknown) => currentProcess()?.isAlive === false || fail(error);
   process.on('unhandledRejection', failUnlessKilled).on('uncaughtException', failUnlessKilled);
   const time = new VirtualTime(scheduler);
-  const world = new World({ scheduler, story, folder });
+  const theme = themeOf(seed, action);
+  const world = new World({ scheduler, story, folder }, theme.opening?.size);
   const checks = new Checks(world);
-  const day = new Day(world, checks, themeOf(seed, action));
+  const day = new Day(world, checks, theme);
   let hasEnded = false;
   void day
     .play()

@@ -3,6 +3,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 import { loginHere } from '../../../electron/engine/audit/this-console.ts';
 import { loadX509 } from '../../../electron/engine/certificates/certificates.ts';
+import { issuerAmong, whyCannotSign } from '../../../electron/engine/certificates/issuer.ts';
 import { build } from '../../../electron/engine/provision/salvage/salvage.ts';
 import * as salvage from './node/salvage.ts';
 import { reuseCertificates } from './reuse/certificates.ts';
@@ -17,6 +18,9 @@ export async function installStandIns(): Promise<void> {
   const x509 = await loadX509();
   swap(loadX509, () => async () => x509);
   swap(build, () => (_parts, order) => salvage.build(order));
+  // Both try a handshake, and TLS knows only the real clock.
+  swap(issuerAmong, () => async (chain, { key }) => ({ chain: [...chain], key }));
+  swap(whyCannotSign, (real) => (issuer, at) => real(issuer, { ...at, hosts: [] }));
   // A console reconnects when its addresses change.
   os.networkInterfaces = () => ({});
   // An unhandled rejection fails the seed.

@@ -15,7 +15,7 @@ import { Clients } from './node/clients.ts';
 import { reaches } from './node/network.ts';
 import { SimulatedNodes } from './node/nodes.ts';
 import type { NodeProcess } from './node/process.ts';
-import type { Story } from './story.ts';
+import { inSeconds, type Story } from './story.ts';
 import { currentProcess, inWorld, type VirtualProcess } from './virtual/virtual-time.ts';
 
 export const CLUSTER = 'main';
@@ -56,16 +56,18 @@ export class World {
   readonly #watchers = new WeakMap<Caller, OnCall>();
   /** The newest of each generation. A node that was removed while it was away still counts itself. */
   readonly #configurations = new Map<string, Configuration>();
-  /** The chance that the answer to a script is late or lost. */
+  /** The chance that a script or its answer is late, or the answer lost. */
   flakiness = 0;
   /** When a host last went away or lost its disk. */
   hostFailedAtMs = Number.NEGATIVE_INFINITY;
   /** How long a lost majority stays away at least. The longer time outlasts a command. */
   readonly #lostForMs: number;
   #lostDisks = 0;
+  #slowUntilMs = 0;
   #isCalm = false;
 
-  constructor({ scheduler, story, folder }: Pick<World, 'scheduler' | 'story' | 'folder'>) {
+  /** `size`: the hosts besides the spare one. */
+  constructor({ scheduler, story, folder }: Pick<World, 'scheduler' | 'story' | 'folder'>, size?: number) {
     this.scheduler = scheduler;
     this.story = story;
     this.folder = folder;
@@ -73,7 +75,7 @@ export class World {
     this.nodes = new SimulatedNodes({ scheduler, random: scheduler.stream(2) });
     this.hosts = new SimulatedHosts({ scheduler, random: scheduler.stream(3), nodes: this.nodes });
     this.clients = new Clients(this.nodes, CLUSTER);
-    this.names = Array.from({ length: this.random.chance(0.15) ? 6 : 4 }, (_, at) => `host-${at + 1}`);
+    this.names = Array.from({ length: (size ?? (this.random.chance(0.15) ? 5 : 3)) + 1 }, (_, at) => `host-${at + 1}`);
     this.#lostForMs = this.random.pick([20_000, 120_000]);
     for (const name of this.names) this.hosts.add(name);
     this.hosts.onCall = (call) => {
@@ -141,6 +143,21 @@ export class World {
     parts.log.hangsUntilMs = this.scheduler.nowMs + forMs;
   }
 
+  takeAway(name: string, forMs: number): void {
+    this.#leave(name, this.random.pick(['loses power', 'is cut off']), forMs);
+  }
+
+  /** No script reaches its host before that time has passed. */
+  slowDown(forMs: number): void {
+    this.#happen(`scripts are held up for ${inSeconds(forMs)}`, 'gets a script late');
+    this.#slowUntilMs = this.scheduler.nowMs + forMs;
+  }
+
+  /** Each host has two. */
+  otherAddressOf(address: string): string {
+    return this.hosts.at(address)?.addresses.find((one) => one !== address) ?? address;
+  }
+
   /** All hosts lose power for a moment. */
   cutPower(): void {
     if (!this.#isCalm) for (const name of this.names) this.#leave(name, 'loses power', this.random.gap(1000));
@@ -199,8 +216,13 @@ export class World {
   }
 
   #fate(): Partial<Fate> | undefined {
-    const { random } = this;
+    const { random, scheduler } = this;
+    if (scheduler.nowMs < this.#slowUntilMs) return { arrivesAfterMs: this.#slowUntilMs - scheduler.nowMs };
     if (this.#isCalm || !random.chance(this.flakiness)) return undefined;
+    if (random.chance(0.3)) {
+      this.#happen('a script arrives late', 'gets a script late');
+      return { arrivesAfterMs: random.between(100, 1500) };
+    }
     const isAnswerLost = random.chance(0.5);
     this.#happen(
       isAnswerLost ? 'an answer is lost' : 'an answer is late',

@@ -53,6 +53,11 @@ export class HostFiles {
     return entry?.type === 'file' ? entry.content : undefined;
   }
 
+  target(path: string): string | undefined {
+    const entry = this.entry(path);
+    return entry?.type === 'link' ? entry.to : undefined;
+  }
+
   text(path: string): string | undefined {
     const content = this.read(path);
     return content === undefined || typeof content === 'string' ? content : Buffer.from(content).toString();

@@ -41,8 +41,8 @@ export class Keeper {
     const placeOf = () => PLACES.find((name) => this.nodeIdsIn(name).includes(nodeId));
     if (!this.isRunning(nodeId) && placeOf() === undefined)
       throw failCall('notFound', `there is no node ${nodeId} on ${machine.name}`);
-    const configPath = () => this.place(placeOf() ?? 'home').node(nodeId).config;
-    const service = this.#services.get(nodeId) ?? new Service({ ...this.#world, machine, nodeId, configPath });
+    const place = () => this.place(placeOf() ?? 'home').node(nodeId);
+    const service = this.#services.get(nodeId) ?? new Service({ ...this.#world, machine, nodeId, place });
     this.#services.set(nodeId, service);
     return service;
   }

@@ -8,6 +8,8 @@ export interface Files {
   write(path: string, content: Content): void;
   /** With everything below it. A missing one is no error. */
   remove(path: string): void;
+  /** Where a link points. undefined: there is no such link. */
+  target(path: string): string | undefined;
   /** The names in a folder. Empty if it is missing. */
   list(folder: string): readonly string[];
 }

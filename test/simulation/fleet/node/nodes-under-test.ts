@@ -17,36 +17,16 @@ import { type DesiredInput, desiredOfHost } from '../../../../electron/engine/pr
 import { type ClusterStatus, clusterStatusOf } from '../../../../electron/engine/status/cluster-status.ts';
 import type { NodeObservation } from '../../../../electron/engine/status/observed-cluster.ts';
 import { nodeIdOf, observedExample } from '../../../../electron/engine/status/observed-example.ts';
+import { HostFiles } from '../host/files.ts';
 import { BEGIN_UNIX_MS } from '../virtual/timers.ts';
 import type { VirtualTime } from '../virtual/virtual-time.ts';
-import type { Content, Files, Machine } from './machine.ts';
+import type { Machine } from './machine.ts';
 import { SimulatedNodes } from './nodes.ts';
 import type { NodeProcess } from './process.ts';
 
 export const CLUSTER = { clusterId: 'c-example1', name: 'orders', heartbeatMs: 500, electionTimeoutMs: 1500 };
 const VERSIONS = { runtimeVersion: '1', releaseVersion: '1', place: 'home' } as const;
 const place = hostPlace('home', '/home/synod');
-
-class FlatFiles implements Files {
-  readonly #contents = new Map<string, Content>();
-
-  read(path: string): Content | undefined {
-    return this.#contents.get(path);
-  }
-
-  write(path: string, content: Content): void {
-    this.#contents.set(path, content);
-  }
-
-  remove(path: string): void {
-    for (const one of this.#contents.keys()) if (`${one}/`.startsWith(`${path}/`)) this.#contents.delete(one);
-  }
-
-  list(folder: string): string[] {
-    const below = [...this.#contents.keys()].filter((path) => path.startsWith(`${folder}/`));
-    return [...new Set(below.map((path) => path.slice(folder.length + 1).replace(/\/.*/, '')))];
-  }
-}
 
 export function memberOf(memberSlot: number): MemberAddress {
   const ports = { peerPort: 2380, clientPort: 2379 };
@@ -109,7 +89,7 @@ export class NodesUnderTest {
     const fresh = { name: `host-${slot}`, addresses: [memberOf(slot).address], home: '/home/synod' };
     const machine = this.#machines.get(slot) ?? {
       ...fresh,
-      files: new FlatFiles(),
+      files: new HostFiles('synod'),
       isUp: true,
       isReachable: true,
       zone: 0,

@@ -36,6 +36,8 @@ interface ProcessParts extends World {
   readonly node: Installed;
   readonly recovered: Recovered;
   readonly certificates: Certificates;
+  /** False in the first release, which does not report them either. */
+  readonly reloadsCertificates: boolean;
   readonly pid: number;
   /** The process has ended by itself. */
   readonly onExit: (reason: ExitReason) => void;
@@ -151,7 +153,11 @@ export class NodeProcess implements Peer {
       quotaBytes: null,
     });
     // No call of a simulated client is counted, and the zeros would be a good part of each sample.
-    return { ...glance, clients: undefined };
+    return {
+      ...glance,
+      clients: undefined,
+      certificates: this.#given.reloadsCertificates ? glance.certificates : undefined,
+    };
   }
 
   /** SIGTERM: hands over leadership, and syncs the log. */
@@ -193,7 +199,7 @@ export class NodeProcess implements Peer {
     turns.tick(nowMs);
     if (nowMs >= this.#lookAtMs) {
       this.#lookAtMs = nowMs + LOOK_EVERY_MS;
-      this.#followCertificates();
+      if (this.#given.reloadsCertificates) this.#followCertificates();
       this.#followDuties();
       this.#record();
       this.#stall.look(loop.status(), LOOK_EVERY_MS);

@@ -1,5 +1,6 @@
 /** The service manager's care for one node: it starts the process, and starts it again by the real restart policy. */
 import { type ExitReason, nodeExitCodes } from '../../../../cluster-node/contract/exit-codes.ts';
+import type { NodePlace } from '../../../../cluster-node/contract/host-layout.ts';
 import type { ServiceState } from '../../../../cluster-node/contract/sample.ts';
 import { ConfigError } from '../../../../cluster-node/runtime/birth/load-config.ts';
 import { CertificateError, KeyUnreadableError } from '../../../../cluster-node/runtime/birth/node-certificates.ts';
@@ -18,7 +19,7 @@ const STOP_MS = 20;
 interface ServiceParts extends World {
   readonly machine: Machine;
   readonly nodeId: string;
-  readonly configPath: () => string;
+  readonly place: () => NodePlace;
 }
 
 export class Service {
@@ -125,14 +126,15 @@ export class Service {
 
   /** Takes no virtual time. */
   async #run(): Promise<void> {
-    const { machine, network, random, configPath } = this.#parts;
-    const node = readInstalled(machine.files, configPath());
+    const { machine, network, random, place } = this.#parts;
+    const node = readInstalled(machine.files, place().config);
     const certificates = readCertificates(node);
     const recovered = await openDataFolder(node, random);
     if (!Object.values(portsOf(node)).every((port) => network.isFree(machine, port)))
       return this.#onExit('portUnavailable', 'one of its ports or addresses is unavailable');
     this.#state = { state: 'running', restarts: this.#state.restarts, reason: null };
-    const own = { node, recovered, certificates, pid: random.integer(100, 4_000_000) };
+    const reloadsCertificates = !/-0(\/|$)/.test(machine.files.target(place().versionLinks.release) ?? '');
+    const own = { reloadsCertificates, node, recovered, certificates, pid: random.integer(100, 4_000_000) };
     const process = new NodeProcess({ ...this.#parts, ...own, onExit: (reason) => this.#onExit(reason, null) });
     if (!process.isAlive) return;
     this.process = process;

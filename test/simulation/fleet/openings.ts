@@ -1,0 +1,132 @@
+/**
+ * States that chance would take too many seeds to reach. An opening leads there on a new cluster, and kills the console at one
+ * of the steps that only run there. Then the day goes on as any other.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { NodeView } from '../../../electron/contract/model.ts';
+import { type Backup, recover, restore } from './data-orders.ts';
+import { LOG_FILE } from './node/log-file.ts';
+import type { Mishaps, Operator } from './operator.ts';
+import type { Order } from './order.ts';
+import * as order from './orders.ts';
+import { changeHost, useCompanyCa } from './setting-orders.ts';
+import type { World } from './world.ts';
+
+export interface Stage {
+  readonly world: World;
+  readonly operator: Operator;
+  readonly backup: Backup;
+  /** In a random order. */
+  readonly nodes: readonly (NodeView & { readonly host: string })[];
+  /** Gives the order, and after a kill mostly gives it again. */
+  readonly play: (given: Order, mishaps: Mishaps) => Promise<void>;
+}
+
+export interface Opening {
+  /** The release that creates the cluster. */
+  readonly release?: number;
+  /** Its nodes. */
+  readonly size?: number;
+  readonly play: (stage: Stage) => Promise<void>;
+}
+
+const AWAY_MS = 90_000;
+const NOTICED_MS = 8000;
+const KILLS: Mishaps = { killsAtNewSteps: 0.4 };
+
+/** A kill at one of `count` steps, of which `from` is the first. */
+const killAmong = ({ random }: World, from: string, count: number): Mishaps => ({
+  killAt: { from, step: random.integer(1, count) },
+});
+
+/** The restored data takes its first write while the restore is being abandoned. */
+const writeDuringAbandon: Opening = {
+  async play({ world, operator, backup, play }) {
+    world.clients.areIdle = true;
+    await operator.give(restore(backup), killAmong(world, 'restore: Check the hosts again', 1));
+    const happen = () => {
+      world.slowDown(world.random.between(500, 3000));
+      world.clients.wake();
+    };
+    const from = 'abandonReseed: Look for new writes';
+    await play(order.abandon, { events: [{ at: { from, step: 2 }, happen }], ...killAmong(world, from, 16) });
+    world.clients.wake();
+  },
+};
+
+const applyWithoutQuorum: Opening = {
+  async play({ world, operator, nodes, play }) {
+    for (const node of nodes.slice(0, nodes.length >> 1)) await operator.give(order.onNode('nodeStop', node));
+    for (const { host } of nodes.slice(-1)) world.takeAway(host, AWAY_MS);
+    await sleep(NOTICED_MS);
+    await play(order.apply, killAmong(world, 'apply: Wait for a quorum', 5));
+  },
+};
+
+const restartBesideLostHost: Opening = {
+  size: 5,
+  async play({ world, nodes, play }) {
+    for (const { host } of nodes.slice(-1)) world.takeAway(host, AWAY_MS);
+    await sleep(NOTICED_MS);
+    await play(order.restart, killAmong(world, 'restart: Check the hosts', 4));
+  },
+};
+
+const moveBesideLostHost: Opening = {
+  size: 5,
+  async play({ world, nodes: [moved, lost], play }) {
+    if (moved === undefined || lost === undefined) return;
+    world.takeAway(lost.host, AWAY_MS);
+    await sleep(NOTICED_MS);
+    const given = changeHost(moved.host, { address: world.otherAddressOf(world.loginOf(moved.host).address) });
+    await play(given, killAmong(world, 'followHost: Wait for a quorum', 5));
+  },
+};
+
+const rotateEarlierRelease: Opening = {
+  release: 0,
+  async play({ play }) {
+    await play({ ...order.rotate({ authority: true }), release: 1 }, KILLS);
+    await play(order.apply, {});
+  },
+};
+
+const newCaDuringRenewal: Opening = {
+  async play({ world, operator, play }) {
+    await operator.give(order.rotate({}), killAmong(world, 'rotationRound: Enter the phase renew', 3));
+    await play(order.rotate({ authority: true }), killAmong(world, 'rotation: Replace the CA after a renewal', 2));
+  },
+};
+
+const lostConsole: Opening = {
+  async play({ operator, play }) {
+    await operator.loseComputer();
+    await operator.give(order.adopt);
+    await play({ ...order.rotate({ authority: true }), hasEnded: order.waitsForClients }, KILLS);
+    await play(order.rotate({ finish: true }), KILLS);
+  },
+};
+
+/** The only node that is left has lost its log, and still runs. */
+const onlyMemoryIsLeft: Opening = {
+  async play({ world, nodes, play }) {
+    for (const { host } of nodes.slice(1)) world.takeAway(host, AWAY_MS);
+    await sleep(NOTICED_MS);
+    const left = world.nodes.running().find(({ node }) => node.self.nodeId === nodes[0]?.nodeId)?.node;
+    left?.files.remove(`${left.dataDir}/${LOG_FILE}`);
+    await play(recover(), killAmong(world, 'recover: Save what only a running node has', 4));
+  },
+};
+
+export const OPENINGS: readonly Opening[] = [
+  // It has the most steps of its own.
+  ...Array.from({ length: 4 }, () => writeDuringAbandon),
+  restartBesideLostHost,
+  applyWithoutQuorum,
+  moveBesideLostHost,
+  rotateEarlierRelease,
+  newCaDuringRenewal,
+  lostConsole,
+  onlyMemoryIsLeft,
+  { play: ({ play }) => play(useCompanyCa, KILLS) },
+];
