@@ -12,3 +12,7 @@ it('goes from fresh to stale to unknown', () => {
 it('is unknown if never observed', () => {
   expect(freshnessOf(null, 5)).toBe('unknown');
 });
+
+it('shows no node as current 5 s after its last sample, with a clock that ticks twice a second', () => {
+  expect(freshnessOf(0, 4500)).not.toBe('fresh');
+});
