@@ -4,17 +4,19 @@ import { consequenceOf } from '../engine/actions/consequence.ts';
 import { type Example, nodeIdOf, observedExample } from '../engine/status/observed-example.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { actAll } from './act.ts';
+import { print } from './output.ts';
 
+vi.mock('./output.ts');
 vi.mock('./follow.ts', () => ({ follow: async () => ({}) }));
 
 /** Pauses nodes 2 and 3, as a script without `--yes` does. */
-function pauseTwo(example: Example) {
+function pauseTwo(example: Example, given = {}) {
   const run = vi.fn(async () => ({ operationId: 'o-00000001' }));
   const preview = async (action: Action) => consequenceOf(observedExample(example), action);
   const pauses = [2, 3].map(
     (slot): Action => ({ kind: 'pause', clusterId: 'c-00000001', nodeId: nodeIdOf(slot), ttlMs: 5000 }),
   );
-  return { run, done: actAll({ actions: { preview, run } } as unknown as EngineClient, pauses, {}) };
+  return { run, done: actAll({ actions: { preview, run } } as unknown as EngineClient, pauses, given) };
 }
 
 it.each<[string, Example]>([
@@ -28,4 +30,14 @@ it.each<[string, Example]>([
 
 it('pauses a minority without a question', async () => {
   expect(await pauseTwo({ voters: 5 }).done).toHaveLength(2);
+});
+
+it.for([
+  [{}, true],
+  [{ yes: true }, false],
+  [{ json: true }, false],
+] as const)('with %j, prints the steps: %s', async ([given, prints]) => {
+  vi.mocked(print).mockClear();
+  await pauseTwo({ voters: 5 }, given).done;
+  expect(JSON.stringify(vi.mocked(print).mock.calls).includes('1. host-2: arm the end')).toBe(prints);
 });

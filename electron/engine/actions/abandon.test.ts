@@ -27,6 +27,7 @@ it('refuses if the old key is not here, and says how to finish', () => {
   expect(judged({ replacement: 'keepsFormer' }, 'provisioned')).toMatchObject({
     offers: 0,
     instead: ['finishAuthority'],
+    warnings: [],
   });
 });
 

@@ -29,14 +29,14 @@ interface Facts extends DutiesFacts {
 export const backupSettings: Change<BackupChange & { clusterId: string }, Facts, ProvisioningParts> = {
   name: 'backupSettings',
   async observe(parts, order) {
-    const cluster = parts.store.cluster(order.clusterId);
-    await checkBackupChange(cluster, order);
-    if (cluster.releaseVersion !== parts.resources.nodeBundleVersion) checkForOlderNodes(cluster, order);
+    await checkBackupChange(parts.store.cluster(order.clusterId), order);
     return { ...(await observeDuties(parts, order.clusterId)), releaseVersion: parts.resources.nodeBundleVersion };
   },
   plan(order, facts) {
     const { clusterId: _, ...wanted } = order;
     const { name, settings, place, releaseVersion, lastApplied = { settings } } = facts.cluster;
+    const isOlder = releaseVersion !== facts.releaseVersion;
+    if (isOlder) checkForOlderNodes(facts.cluster, order);
     const missing = settings?.backupEveryMs === undefined ? 'set how often' : "apply the cluster's plan";
     return planDuties(facts, {
       title: `Change the backups of ${name}`,
@@ -45,7 +45,7 @@ export const backupSettings: Change<BackupChange & { clusterId: string }, Facts,
         [
           `Backups of ${name} are ${describeBackupSettings(backups)}.`,
           ...(lastApplied.settings?.backupEveryMs === undefined ? [`None is taken until you ${missing}.`] : []),
-          ...(place === 'system' && wanted.store?.kind === 'folder' && releaseVersion !== facts.releaseVersion
+          ...(place === 'system' && wanted.store?.kind === 'folder' && isOlder
             ? ["Apply the cluster's plan now: nodes of an earlier release may be unable to write to that folder."]
             : []),
         ].join(' '),

@@ -1,10 +1,12 @@
 import { describe, expect, it } from 'vitest';
+import { runsOf } from '../changes/admission.ts';
 import { fleetContext } from '../changes/fleet-under-test.ts';
 import { clusterStatusOf } from '../status/cluster-status.ts';
 import { NOW, observedExample } from '../status/observed-example.ts';
 import { type StoredCluster, storedClusterSchema } from '../store/records.ts';
 import { followHost } from './host-change.ts';
 import { create } from './new-cluster.ts';
+import type { PlanRecord } from './plan/plan-record.ts';
 import { type ApplyFacts, planApply } from './provisioning.ts';
 import { nodes } from './rollout/nodes-under-test.ts';
 import { abandonDestruction, destroy, previewDestruction } from './rollout/removal.ts';
@@ -48,6 +50,26 @@ describe('an apply', () => {
         'Compare with the agreed plan',
         'Note the state of the hosts before the first change',
       ]),
+    );
+  });
+
+  it.for([
+    [[], ['check']],
+    [['start'], ['start', 'check']],
+    [
+      ['update', 'restart'],
+      ['bring', 'restart', 'check'],
+    ],
+  ] as const)('that is held to the changes %j shows only their steps', ([changes, verbs]) => {
+    const pending = [{ steps: changes.map((change) => ({ change })) }] as PlanRecord['hosts'];
+    const runs = runsOf(planApply({ agreed: { ...agreed, hosts: pending } }, factsOf()));
+    expect(runs.map((line) => line.split(' ')[0])).toEqual(verbs);
+  });
+
+  it('shows that it deletes an abandoned node', () => {
+    const leftovers = [{ ...nodes[0]!.member, isAbandoned: true as const }];
+    expect(runsOf(planApply({ agreed }, { ...factsOf(), leftovers }))).toContain(
+      'remove the abandoned node-1 with its data',
     );
   });
 

@@ -3,6 +3,7 @@ import type { MembersChange } from '../../../contract/members.ts';
 import { previewOfPlan } from '../../changes/admission.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { clusterStatusOf } from '../../status/cluster-status.ts';
+import type { Standing } from '../../status/member-status.ts';
 import { type Example, nodeIdOf, observedExample } from '../../status/observed-example.ts';
 import { asFounder, type StoredCluster, type StoredMember } from '../../store/records.ts';
 import type { MembersFacts } from './facts.ts';
@@ -100,6 +101,25 @@ describe('the steps', () => {
     const { steps, checkConsent } = planOf(change);
     expect(steps.filter(({ risk }) => risk === 'stopsVoter').map(({ title }) => title)).toEqual(leave);
     expect(checkConsent).toBeDefined();
+  });
+
+  it('are left out of the preview once an earlier run has done them', () => {
+    const firstOf = (...given: Parameters<typeof planOf>) => previewOf(...given).runs[0];
+    const three = { voters: 3 };
+    expect(firstOf(remove(2), three, { stored: { isLeaving: true } })).toMatch(/^check that a leader/);
+    expect(firstOf(remove(2), three, { stored: { isLeaving: true, isAbandoned: true } })).toMatch(/^hand leadership/);
+    const moving = (isCopied: boolean) => ({ stored: { moving: { from: null, to: '/srv', isCopied } } });
+    expect(firstOf(move('/srv'), three, moving(true))).toContain('start it on the copy');
+    expect(firstOf(move('/srv'), three, moving(false))).toContain('enough space');
+
+    const status = clusterStatusOf(observedExample({ voters: 4 }));
+    const joined = (standing: Standing, alive: boolean) => {
+      const node = { ...status.members[3]!, standing, alive };
+      const begun = { ...node, ...asFounder, clusterId, dataFolder: null };
+      return previewOf(add, three, { begun, status: { ...status, members: status.members.with(3, node) } }).runs;
+    };
+    const left = [joined('outside', false), joined('learner', false), joined('learner', true), joined('voter', true)];
+    expect(left.map(({ length }) => length)).toEqual([5, 4, 3, 1]);
   });
 
   it('are the lines of the preview', () => {

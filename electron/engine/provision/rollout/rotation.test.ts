@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import type { RotateOrder } from '../../../contract/certificates.ts';
 import type { Rotation } from '../../certificates/key-rotation.ts';
 import type { KeysCondition } from '../../certificates/next-round.ts';
+import { runsOf } from '../../changes/admission.ts';
 import { failureOf } from '../../failures/failure.ts';
 import type { ClusterWork } from './rollout.ts';
 import { cluster } from './nodes-under-test.ts';
@@ -43,6 +44,7 @@ it.for<[string | null, Partial<RotateOrder>, Given]>([
   ['refused', { authority: true, hold: true, finish: true }, {}],
   ['refused', { authority: true, hold: true }, orderedIn('renew')],
   [null, { authority: true, hold: true }, orderedIn('handOut')],
+  [null, { hold: true, authority: true }, orderedIn('trustBoth')],
 ])('judges the order: %s (%#)', async ([kind, order, given]) => {
   const check = planOf(order, given).steps.find(({ title }) => title === 'Check the order');
   const refusal = (async () => check!.run({} as ClusterWork))().then(
@@ -87,4 +89,18 @@ it('runs beside an unfinished order only as a repair, and never beside a destruc
 it('says in its title when it takes the cluster from the holder of the key', () => {
   const plans = [planOf({ authority: true }, lost), planOf({ authority: true }), planOf({}, lost)];
   expect(plans.map(({ title }) => title.endsWith('without its key'))).toEqual([true, false, false]);
+});
+
+it.for<[boolean, Given]>([
+  [false, {}],
+  [true, { former: 'trusted' }],
+  [true, { ...lost, former: 'none' }],
+])("fetches the nodes' certificates only if it cannot issue them again: %s with %j", ([fetches, given]) => {
+  expect(titlesOf({ authority: true }, given).includes("Fetch the nodes' certificates")).toBe(fetches);
+});
+
+it('shows a renewal before the new CA only after expiry, and no step of an order that it refuses', () => {
+  const hasSecondRound = (given: Given) => runsOf(planOf({ authority: true }, given)).includes('replace the CA');
+  expect([{}, { isExpired: true }].map(hasSecondRound)).toEqual([false, true]);
+  expect(runsOf(planOf({ hold: true }))).toEqual([]);
 });
