@@ -17,13 +17,14 @@ interface Situation {
   readonly cluster?: object;
   /** Slots of the nodes whose hosts answer. */
   readonly answer: readonly number[];
+  readonly emptied?: number;
   readonly serving?: readonly string[];
   readonly without?: readonly string[];
   readonly hasStoodDown?: boolean;
   readonly formerUpTo?: number;
 }
 
-function nodesIn({ answer, formerUpTo = 40, hasStoodDown = false }: Situation): FoundNode[] {
+function nodesIn({ answer, emptied, formerUpTo = 40, hasStoodDown = false }: Situation): FoundNode[] {
   return [1, 2, 3, 4, 5].map((slot) => {
     const former = slot > 2 ? { hasStoodDown } : undefined;
     const isThere = answer.includes(slot);
@@ -32,7 +33,7 @@ function nodesIn({ answer, formerUpTo = 40, hasStoodDown = false }: Situation): 
       member: { nodeId: `n-${slot}`, name: `node-${slot}`, isLeaving: slot > 2, former },
       trouble: isThere ? null : { kind: 'away' },
       isWritable: isThere,
-      disks: isThere ? [{ survey, source: { backup: '' } }] : [],
+      disks: isThere && slot !== emptied ? [{ survey, source: { backup: '' } }] : [],
     } as unknown as FoundNode;
   });
 }
@@ -66,6 +67,12 @@ describe('a recovery beside an interrupted one', () => {
   it('goes on with the returned majority if one of its own nodes is lost', () => {
     const back = { answer: [1, 3, 4, 5], serving: ['node-3'] };
     expect(waysOf(back)).toEqual([['n-1', 'n-2']]);
+    expect(waysOf({ ...back, without: ['n-1', 'n-2'] })).toBeNull();
+  });
+
+  it('goes on with the returned majority if the host of one of its own nodes was emptied', () => {
+    const back = { answer: [1, 2, 3, 4, 5], emptied: 2 };
+    expect(waysOf(back)).toEqual(['abandonChange', ['n-1', 'n-2']]);
     expect(waysOf({ ...back, without: ['n-1', 'n-2'] })).toBeNull();
   });
 

@@ -24,7 +24,7 @@ export function orderRefusals(facts: Facts, continues: boolean): Advice[] {
   if (command && inTheWay !== null) {
     const isSame = isSameCommand(command, { kind: 'recover', without: [...without] }) && stage !== 'abandoning';
     // Without one of its nodes, a begun generation cannot be abandoned, and perhaps not be finished either.
-    const hasLostNode = nodes.some(({ member, trouble, isWritable }) => !member.isLeaving && (trouble || !isWritable));
+    const hasLostNode = nodes.some((node) => !node.member.isLeaving && (isUnread(node) || !node.isWritable));
     if (!isSame && !(stage === 'begun' && hasLostNode)) return [inTheWay];
   }
   const canBePutBack = ({ member, trouble, isWritable }: FoundNode) =>
@@ -53,7 +53,16 @@ function returned(facts: Facts): Advice[] {
     return wasMember && wasAway && trouble?.kind !== 'away';
   });
   if (back.length === 0) return [];
-  return [joined([sayBack(back), order === undefined ? withoutMembers(facts) : abandonRecovery(name)])];
+  if (order === undefined) return [joined([sayBack(back), withoutMembers(facts)])];
+  const unread = unreadMembers(facts);
+  const otherwise =
+    unread.length === 0
+      ? []
+      : [
+          `Abandoning may fail, because no data of ${listed(unread)} was found. Then there is one other way.`,
+          withoutMembers(facts),
+        ];
+  return [joined([sayBack(back), abandonRecovery(name), ...otherwise])];
 }
 
 function sayBack(back: readonly FoundNode[]): string {
@@ -89,7 +98,12 @@ export function laterWrites({ cluster, nodes }: Pick<Facts, 'cluster' | 'nodes'>
 
 /** Names of the present generation's nodes whose disks cannot show whether it has served. */
 export function unreadMembers({ nodes }: Pick<Facts, 'nodes'>): string[] {
-  return nodes.filter(({ member, trouble }) => !member.isLeaving && trouble !== null).map(({ member }) => member.name);
+  return nodes.filter((node) => !node.member.isLeaving && isUnread(node)).map(({ member }) => member.name);
+}
+
+/** An emptied host answers, and shows as little as one that is away. */
+function isUnread({ trouble, disks }: FoundNode): boolean {
+  return trouble !== null || disks.length === 0;
 }
 
 export function sayOvertaken(facts: Pick<Facts, 'nodes'>): string {

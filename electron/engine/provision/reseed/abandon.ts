@@ -4,8 +4,8 @@
  */
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { Change } from '../../changes/change.ts';
-import { FailureError } from '../../failures/failure.ts';
-import { advice, asNextStep } from '../../status/advice.ts';
+import { FailureError, failureOf, isAbort } from '../../failures/failure.ts';
+import { type Advice, advice, asNextStep } from '../../status/advice.ts';
 import { isUnproven, unfinishedReseed } from '../../status/unfinished-order.ts';
 import { addressOf, hasMoved, type ReseedOrder, type StoredCluster, type StoredMember } from '../../store/records.ts';
 import { stepName } from '../apply/host-apply.ts';
@@ -88,24 +88,26 @@ function withAllFenced(order: ReseedOrder, members: readonly StoredMember[]): Re
   return { ...order, fenced: [...order.fenced, ...others.map(({ nodeId }) => ({ nodeId, didRun: true }))] };
 }
 
-function cannotTell({ command }: ReseedOrder, { cluster, members, away }: AbandonFacts): FailureError {
-  const otherwise =
-    command.kind === 'recover' || away.length >= members.length / 2
-      ? advice('Otherwise recover the cluster from the nodes that are left.', {
-          kind: 'recoverCluster',
-          cluster: cluster.name,
-        })
-      : advice('Otherwise continue it, and then go back to the data from before.', {
-          kind: 'continueChange',
-          cluster: cluster.name,
-          command,
-        });
+function insteadOfAbandoning({ command }: ReseedOrder, cluster: StoredCluster, hasMajority: boolean): Advice {
+  return command.kind === 'recover' || !hasMajority
+    ? advice('Otherwise recover the cluster from the nodes that are left.', {
+        kind: 'recoverCluster',
+        cluster: cluster.name,
+      })
+    : advice('Otherwise continue it, and then go back to the data from before.', {
+        kind: 'continueChange',
+        cluster: cluster.name,
+        command,
+      });
+}
+
+function cannotTell(order: ReseedOrder, { cluster, members, away }: AbandonFacts): FailureError {
   return new FailureError({
     kind: 'refused',
     message: `It is unknown whether the new data of ${cluster.name} has taken writes: ${listed(away)} cannot be reached. Nothing was changed.`,
     ...asNextStep(
       advice(`Bring ${listed(away)} back, then abandon it again.`, { kind: 'checkHosts', hosts: [...away] }),
-      otherwise,
+      insteadOfAbandoning(order, cluster, away.length < members.length / 2),
     ),
   });
 }
@@ -151,13 +153,24 @@ async function mayHaveServed(work: ClusterWork, order: ReseedOrder, nodes: reado
   if (isKnown || seed === undefined) return true;
   const { found } = await claim.run.step({ ...WHOLE, step: 'Look for new writes' }, async () => {
     const reading = { signal: claim.run.signal, log };
-    const surveys = await Promise.all(nodes.map((on) => surveyFolder(parts, { on, path: on.dataDir }, reading)));
+    const survey = (on: NodeOnHost) =>
+      surveyFolder(parts, { on, path: on.dataDir }, reading).catch((error: unknown) => {
+        throw isAbort(error) ? error : cannotRead(order, on, error);
+      });
+    const surveys = await Promise.all(nodes.map(survey));
     const some = surveys
       .filter(({ generationId }) => generationId === generationIdOfOrder(cluster, order))
       .some(({ chosenUpTo, accepted, damaged }) => chosenUpTo > seed.slot || accepted.length + damaged.length > 0);
     return { state: 'succeeded', detail: some ? 'there are some' : 'there are none', found: some };
   });
   return found;
+}
+
+function cannotRead(order: ReseedOrder, { cluster, host }: NodeOnHost, cause: unknown): FailureError {
+  const failure = failureOf(cause, { host: host.name });
+  const message = `It is unknown whether the new data of ${cluster.name} has taken writes, because it cannot be read on ${host.name}: ${failure.message}`;
+  const nextStep = asNextStep('If that can be mended, abandon it again.', insteadOfAbandoning(order, cluster, true));
+  return new FailureError({ ...failure, message, ...nextStep }, { cause });
 }
 
 function hasServed({ cluster: { name } }: ClusterWork, { command }: ReseedOrder): FailureError {
