@@ -86,7 +86,11 @@ function observeNew(parts: ClusterContext, { draft, name }: PlanRecord): NewFact
 
 function planNew(options: ApplyOptions, facts: NewFacts): Plan<ProvisioningParts> {
   // Only its name can be taken, and `storeNew` checks that.
-  return { ...planApply(options, facts), conflictsWith: () => false, admit: (parts) => storeNew(parts, facts) };
+  return {
+    ...planApply(options, { ...facts, isNew: true }),
+    conflictsWith: () => false,
+    admit: (parts) => storeNew(parts, facts),
+  };
 }
 
 function storeNew({ store, keysOf, cas, seeds }: ClusterContext, facts: NewFacts): void {

@@ -48,6 +48,8 @@ export interface ApplyFacts {
   readonly wanted: StoredCluster;
   readonly hosts: readonly Pick<StoredHost, 'hostId' | 'name'>[];
   readonly leftovers?: readonly StoredMember[];
+  /** It has never served, so it needs all its hosts. */
+  readonly isNew?: true;
   /** An unfinished order that an apply cannot finish. */
   readonly inTheWay: Advice | null;
   readonly nowUnixMs: number;
@@ -90,7 +92,7 @@ export function planApply(options: ApplyOptions, facts: ApplyFacts): Plan<Provis
     steps: [
       markProvisioning,
       phase.readRecord,
-      { ...checkHosts(follows ? 'majority' : 'allWhileServing'), rows: hostRows },
+      { ...checkHosts(follows ? 'majority' : facts.isNew ? 'allToBegin' : 'allWhileServing'), rows: hostRows },
       phase.refuseEmptyMajority(before),
       ...(agreed === null ? [] : [phase.refuseStalePlan(agreed)]),
       ...(follows ? [phase.leaveStopped] : []),
@@ -107,8 +109,7 @@ export function planApply(options: ApplyOptions, facts: ApplyFacts): Plan<Provis
       phase.awaitQuorum,
       { ...removeLeftovers, says: leftovers.map(sayLeftover) },
       { ...phase.testWrite, says: 'check that a leader has a quorum, and that every node reads a test write' },
-      { ...phase.noteServing, applies: (work) => rolloutOf(work).away.length > 0 },
-      reportHostsAway(hostsLeft),
+      ...(facts.isNew ? [] : endWithoutSomeHosts),
       phase.recordOtherMembers,
       markProvisioned,
     ],
@@ -136,6 +137,11 @@ function linesOf(agreed: PlanRecord | null): ApplyLines {
     ],
   };
 }
+
+const endWithoutSomeHosts: readonly ClusterStep[] = [
+  { ...phase.noteServing, applies: (work) => rolloutOf(work).away.length > 0 },
+  reportHostsAway(hostsLeft),
+];
 
 const markProvisioning: ClusterStep = {
   title: 'Mark the cluster as being provisioned',

@@ -81,7 +81,10 @@ interface Installation {
 }
 
 /** After these steps, each node that is not left out uses its files, or will at its next start. */
-export function installCertificates(to: CertificateHosts, installation: Installation): ClusterStep[] {
+export function installCertificates(
+  to: CertificateHosts,
+  installation: Installation,
+): [deliver: ClusterStep, restart: ClusterStep] {
   const { stage, says, renews } = installation;
   const earlier: NodeOnHost[] = [];
   const judge = async (work: ClusterWork, one: NodeOnHost, loading: Loading): Promise<StepResult> => {

@@ -13,9 +13,9 @@ import { hasStoppedWriting, isMajority } from './some-hosts.ts';
 
 /**
  * Examines the hosts. `needs`: how many must answer. `allWhileServing`: a majority is enough only if the cluster has
- * lost its quorum, because then the work cannot make it worse.
+ * lost its quorum, because then the work cannot make it worse. `allToBegin`: for a new cluster.
  */
-export const checkHosts = (needs: 'all' | 'allWhileServing' | 'majority'): ClusterStep =>
+export const checkHosts = (needs: 'all' | 'allToBegin' | 'allWhileServing' | 'majority'): ClusterStep =>
   onAllHosts('none', {
     title: 'Check the hosts',
     async run(rollout) {
@@ -32,6 +32,7 @@ export const checkHosts = (needs: 'all' | 'allWhileServing' | 'majority'): Clust
       const [{ wish }, error] = first;
       const status = () => parts.nodes.status(cluster.clusterId);
       if (!isMajority(hosts.length - away.size, hosts.length)) throw orElse(error, wayWithoutQuorum(status()));
+      if (needs === 'allToBegin') throw orElse(error, wayAround(wish, false));
       if (needs !== 'majority' && !(await hasStoppedWriting(parts.nodes, cluster.clusterId, run.signal)))
         throw orElse(error, wayAround(wish, isServing(status()) === true));
       rollout.hosts = hosts.filter((one) => !away.has(one));

@@ -53,7 +53,8 @@ export const trustChange: Change<TrustQuestion, Facts, ProvisioningParts> = {
     const later = isRevocation
       ? 'A node that was left out learns of it as soon as it reaches another node. The next apply brings its host the file.'
       : 'A node that was left out goes on as before. Apply the plan once its host answers.';
-    const install = installCertificates(hosts, { stage: 'Trust', says: BRING, renews: 'none', isExpired: false });
+    // A restart would not help a node of an earlier release, which ignores the file.
+    const [deliver] = installCertificates(hosts, { stage: 'Trust', says: BRING, renews: 'none', isExpired: false });
     return {
       kind: 'certificatesRotate',
       title: meaning.title,
@@ -63,7 +64,7 @@ export const trustChange: Change<TrustQuestion, Facts, ProvisioningParts> = {
       lock: 'some',
       steps: [
         { title: 'Store the trust', risk: 'changesHost', says: meaning.runs, run: (work) => storeTrust(work, change) },
-        ...install.map((step) => explained(step, notTaken)),
+        explained(deliver, notTaken),
         ...(isRevocation ? [] : [noteLeftOut(hosts)]),
       ],
       outcome({ run }) {
