@@ -58,7 +58,7 @@ async function previewRestore(
 
 export function recover(without: readonly string[] = []): Order {
   return {
-    title: 'recover',
+    title: without.length === 0 ? 'recover' : `recover without ${without.join(', ')}`,
     preview: atCluster(async ({ calls, cluster, clusterId }) => {
       const wish = { clusterId, without: [...without] };
       const { refusals, remedies, consent, nodes, account, losesAll } = await calls.recoveries.preview(wish);

@@ -61,8 +61,9 @@ export class Incident {
     const acks = clients.acknowledged.filter(({ key, atMs }) => key.startsWith(`${NEAR_WRITER}/`) && atMs > fromMs);
     const times = [fromMs, ...acks.map(({ atMs }) => atMs), scheduler.nowMs];
     const gapMs = Math.max(...times.map((atMs, at) => atMs - (times[at - 1] ?? atMs)));
-    if (gapMs > UNNOTICED_MS && gapMs <= PAGES_AFTER_MS) return;
-    const wasOut = gapMs > PAGES_AFTER_MS;
+    // The gap includes the writer's own pauses.
+    const wasOut = Math.min(gapMs, seconds * 1000) > PAGES_AFTER_MS;
+    if (gapMs > UNNOTICED_MS && !wasOut) return;
     story.count(wasOut ? 'incidents with an outage' : 'incidents without an outage');
     const told = `pages [${this.#pages.join()}], ${this.#log.incidents.filter(isOutage).length} incidents, ${this.#redSeconds * 1000 > UNNOTICED_MS ? 'red' : 'not red'}`;
     if (told !== (wasOut ? 'pages [firing,resolved], 1 incidents, red' : 'pages [], 0 incidents, not red'))

@@ -32,6 +32,7 @@ export interface Opening {
 
 const AWAY_MS = 90_000;
 const NOTICED_MS = 8000;
+const LONGEST_LEASE_MS = 120_000;
 const KILLS: Mishaps = { killsAtNewSteps: 0.4 };
 
 /** A kill at one of `count` steps, of which `from` is the first. */
@@ -60,6 +61,23 @@ const applyWithoutQuorum: Opening = {
     for (const { host } of nodes.slice(-1)) world.takeAway(host, AWAY_MS);
     await sleep(NOTICED_MS);
     await play(order.apply, killAmong(world, 'apply: Wait for a quorum', 5));
+  },
+};
+
+/** A restore as a new cluster is interrupted after its nodes have served, and they lose their quorum. */
+const newClusterLosesHost: Opening = {
+  size: 3,
+  async play({ world, operator, backup, play }) {
+    await operator.give(order.destroy);
+    // The leases of the backup go on in a new cluster, and a holder in the old one must have given up.
+    await sleep(LONGEST_LEASE_MS);
+    const given = order.restoreAsNew(world.names.slice(0, 3), backup.path);
+    await operator.give(given, killAmong(world, 'restoreAsNew: Wait for a quorum', 1));
+    const stopped = (await operator.look()).found?.nodes[0];
+    if (stopped) await operator.give(order.onNode('nodeStop', stopped));
+    world.takeAway('host-3', AWAY_MS);
+    await sleep(NOTICED_MS);
+    await play(given, killAmong(world, 'restoreAsNew: Note that the generation serves', 2));
   },
 };
 
@@ -128,5 +146,6 @@ export const OPENINGS: readonly Opening[] = [
   newCaDuringRenewal,
   lostConsole,
   onlyMemoryIsLeft,
+  newClusterLosesHost,
   { play: ({ play }) => play(useCompanyCa, KILLS) },
 ];

@@ -23,13 +23,17 @@ export function create(hosts: readonly string[]): Order {
 }
 
 export function restoreAsNew(hosts: readonly string[], path: string): Order {
+  let isComplete = false;
   return {
     title: `restore the backup as a new cluster on ${hosts.join(', ')}`,
     hasEnded: worksOn(hosts),
-    preview: (seat) =>
-      seat.found === null || seat.found.lifecycle === 'incomplete'
-        ? { run: () => seat.calls.backups.restore({ ...newCluster(seat, hosts), path }) }
-        : apply.preview(seat),
+    preview(seat) {
+      // From then on its name is taken.
+      isComplete ||= seat.found?.lifecycle === 'provisioned';
+      return isComplete
+        ? apply.preview(seat)
+        : { run: () => seat.calls.backups.restore({ ...newCluster(seat, hosts), path }) };
+    },
   };
 }
 
