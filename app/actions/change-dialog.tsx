@@ -5,9 +5,8 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { type ComponentProps, type ReactNode, useId, useReducer, useState } from 'react';
 import type { Failure } from '../../electron/contract/model.ts';
-import type { StepsOrder } from '../../electron/contract/planned-steps.ts';
 import { isRunning, useOperation } from '../live/operations.ts';
-import { calls, delayed } from '../state/calls.ts';
+import { delayed } from '../state/calls.ts';
 import { failureOf } from '../state/failure.ts';
 import { Busy } from '../ui/busy.tsx';
 import type { Button } from '../ui/button.tsx';
@@ -15,7 +14,6 @@ import { CheckField } from '../ui/check-field.tsx';
 import { Dialog, type DialogButton } from '../ui/dialog.tsx';
 import { FailureNote } from '../ui/failure-note.tsx';
 import { TextField, useField } from '../ui/field.tsx';
-import { InOrder } from './in-order.tsx';
 import { type NamedChange, useChange } from './late-failures.ts';
 import { StartedOperation } from './operation-progress.tsx';
 
@@ -77,8 +75,6 @@ interface Props<Order, Shown, Result> extends Terms {
   /** What the form asks for. null: a field is missing or wrong. */
   readonly order: Order | null;
   readonly preview?: Previewing<NoInfer<Order>, Shown>;
-  /** In place of `preview`, for a change that has only its steps to show. */
-  readonly steps?: (order: NoInfer<Order>) => StepsOrder;
 
   /** A result with an `operationId` is followed to its end. Without that or `renderResult`, the dialog closes. */
   readonly run: (order: Order, agreed: Agreed<Shown>) => Promise<Result>;
@@ -248,7 +244,6 @@ export function ChangeDialog<Order, Result, Shown = undefined>(props: Props<Orde
         <FailureNote failure={asked.error} />
         {sending.error === null && wayOut}
         {shown !== undefined && !stop && preview?.render(shown)}
-        {props.steps && order !== null && terms.mayRun !== false && <PlannedSteps order={props.steps(order)} />}
         {isPending && props.progress}
         {terms.asksWhy && isPossible && !stop && <WhyField {...why} />}
       </div>
@@ -284,12 +279,6 @@ function usePreviewOf<Order, Shown>(
   );
   const shown = isWanted && error === null ? data?.shown : undefined;
   return { shown, error, isOutdated: isPlaceholderData, isBusy: enabled && isWanted && !error && shown === undefined };
-}
-
-/** Shows nothing for an order that cannot be planned. Running it says why. */
-function PlannedSteps({ order }: { order: StepsOrder }) {
-  const { data } = useQuery(calls.plans.steps.queryOptions({ input: order, placeholderData: keepPreviousData }));
-  return <InOrder runs={data?.runs} />;
 }
 
 /** The ticks and the typed name. They count only for the `subject` and the terms for which they were given. */

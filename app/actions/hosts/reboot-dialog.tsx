@@ -8,6 +8,7 @@ import { CheckField } from '../../ui/check-field.tsx';
 import { TextField } from '../../ui/field.tsx';
 import { plural } from '../../words/format.ts';
 import { ChangeDialog } from '../change-dialog.tsx';
+import { stepsPreview } from '../steps-preview.tsx';
 import { useDuration } from './use-duration.ts';
 
 /** `children`: a choice of the hosts. */
@@ -28,9 +29,16 @@ export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () =>
       size={children ? 'lg' : 'md'}
       mayRun={hosts.length > 0 && !hasOwn && turn.ms !== undefined && wait.ms !== undefined}
       asksWhy
-      order={{ hostIds: hosts.map(({ hostId }) => hostId), forMs: turn.ms, waitMs: wait.ms, allowsDegraded }}
-      steps={(order) => ({ ...order, kind: 'reboot', command: command.trim() || null })}
-      run={(order, { why }) => calls.maintenance.reboot.call({ ...order, command: command.trim() || null, why })}
+      order={{
+        kind: 'reboot' as const,
+        hostIds: hosts.map(({ hostId }) => hostId),
+        command: command.trim() || null,
+        forMs: turn.ms,
+        waitMs: wait.ms,
+        allowsDegraded,
+      }}
+      preview={stepsPreview}
+      run={(order, { why }) => calls.maintenance.reboot.call({ ...order, why })}
     >
       <p>
         Synod waits until it is safe, runs the command, reboots the host with everything on it, and waits until its

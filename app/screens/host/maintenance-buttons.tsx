@@ -4,6 +4,7 @@ import type { HostView } from '../../../electron/contract/model.ts';
 import { ChangeDialog } from '../../actions/change-dialog.tsx';
 import { RebootDialog } from '../../actions/hosts/reboot-dialog.tsx';
 import { useDuration } from '../../actions/hosts/use-duration.ts';
+import { stepsPreview } from '../../actions/steps-preview.tsx';
 import { useMaintenanceLeft } from '../../live/maintenance.tsx';
 import { calls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
@@ -51,9 +52,9 @@ function EnterDialog({ host: { hostId, name }, onClose }: DialogProps) {
       title={`Put ${name} into maintenance`}
       verb="Enter maintenance"
       asksWhy
-      order={forMs ?? null}
-      steps={(forMs) => ({ kind: 'enterMaintenance', hostId, forMs })}
-      run={(forMs, { why }) => calls.maintenance.enter.call({ hostId, forMs, why })}
+      order={forMs === undefined ? null : { kind: 'enterMaintenance' as const, hostId, forMs }}
+      preview={stepsPreview}
+      run={(order, { why }) => calls.maintenance.enter.call({ ...order, why })}
     >
       <p>
         Its nodes hand leadership over and keep running. The host may then go down without an incident or alert. An
@@ -74,8 +75,8 @@ function ExitDialog({ host: { hostId, name }, onClose }: DialogProps) {
       onClose={onClose}
       title={`End the maintenance of ${name}`}
       verb="End maintenance"
-      order={{ hostId, isForced }}
-      steps={(order) => ({ ...order, kind: 'endMaintenance' })}
+      order={{ kind: 'endMaintenance' as const, hostId, isForced }}
+      preview={stepsPreview}
       run={(order) => calls.maintenance.exit.call(order)}
     >
       <p>Synod waits up to a minute until its nodes have caught up. Then another host may take the maintenance lock.</p>

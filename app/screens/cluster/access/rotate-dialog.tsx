@@ -4,6 +4,7 @@ import { consentToRestarts } from '../../../../electron/contract/consent.ts';
 import { CaChoice } from '../../../actions/cas/ca-choice.tsx';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import type { ClusterDialogProps } from '../../../actions/requests.ts';
+import { stepsPreview } from '../../../actions/steps-preview.tsx';
 import { formatRoute } from '../../../route/route.ts';
 import { calls } from '../../../state/calls.ts';
 import { CheckField } from '../../../ui/check-field.tsx';
@@ -135,8 +136,15 @@ function Rotation(
       {...dialog}
       description={<span className="font-mono text-xs">{clusterId}</span>}
       asksWhy
-      order={{ ...order, ca, clusterId, consent: consentToRestarts(cluster) }}
-      steps={(order) => ({ ...order, kind: 'rotation', confirmName: cluster.name })}
+      order={{
+        ...order,
+        kind: 'rotation' as const,
+        confirmName: dialog.confirm?.name,
+        ca,
+        clusterId,
+        consent: consentToRestarts(cluster),
+      }}
+      preview={stepsPreview}
       run={(order, { confirmName, why }) =>
         calls.clusters.rotateCertificates.call({ ...order, why, ...(confirmName !== '' && { confirmName }) })
       }

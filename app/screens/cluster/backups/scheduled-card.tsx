@@ -20,6 +20,7 @@ import { loginOf, NO_LOGIN, S3Fields, type TypedLogin } from '../../../actions/b
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { openClusterDialog } from '../../../actions/requests.ts';
 import { NotApplied } from '../../../actions/rollout/apply.tsx';
+import { stepsPreview } from '../../../actions/steps-preview.tsx';
 import { calls, perOccasion } from '../../../state/calls.ts';
 import { Busy } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
@@ -180,6 +181,7 @@ function StoreDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () =
       mayRun={keep !== null && recipients !== null && store?.success !== false}
       asksWhy
       order={{
+        kind: 'backupSettings' as const,
         clusterId: cluster.clusterId,
         keep,
         recipients: recipients?.length ? recipients : null,
@@ -187,7 +189,7 @@ function StoreDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () =
         ...(isS3 && secretKey !== '' && { secretKey }),
         ...(isS3 && sessionToken && { sessionToken }),
       }}
-      steps={(order) => ({ ...order, kind: 'backupSettings' })}
+      preview={stepsPreview}
       run={(order, { why }) => calls.backups.configure.call({ ...order, why })}
     >
       <TextField

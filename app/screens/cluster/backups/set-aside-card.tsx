@@ -4,6 +4,7 @@ import { useState } from 'react';
 import { formatBytes, listed } from '../../../../cluster-node/contract/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
+import { stepsPreview } from '../../../actions/steps-preview.tsx';
 import { isRunning, useOperations } from '../../../live/operations.ts';
 import { calls, perOccasion } from '../../../state/calls.ts';
 import { Busy } from '../../../ui/busy.tsx';
@@ -100,8 +101,8 @@ function DeleteDialog(props: { cluster: ClusterView; generations: number[]; onCl
       look="dangerSolid"
       confirm={{ name, that: 'it is deleted' }}
       asksWhy
-      order={{ clusterId, generations }}
-      steps={() => ({ kind: 'deleteSetAside', clusterId })}
+      order={{ kind: 'deleteSetAside' as const, clusterId, generations }}
+      preview={stepsPreview}
       run={(order, { confirmName, why }) => calls.restores.deleteSetAside.call({ ...order, confirmName, why })}
     />
   );

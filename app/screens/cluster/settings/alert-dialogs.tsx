@@ -14,6 +14,7 @@ import { EXCEPTION_FORMS, exceptionsIn, newProxySchema } from '../../../../elect
 import { readDuration } from '../../../../electron/contract/quantities.ts';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import type { ClusterDialogProps } from '../../../actions/requests.ts';
+import { stepsPreview } from '../../../actions/steps-preview.tsx';
 import { calls } from '../../../state/calls.ts';
 import { AreaField, SelectField, TextField } from '../../../ui/field.tsx';
 import { Segmented } from '../../../ui/segmented.tsx';
@@ -28,9 +29,9 @@ export function AlertChangeDialog(
       {...dialog}
       description="This takes effect without a restart."
       asksWhy
-      order={change}
-      steps={(order) => ({ kind: 'alertSettings', clusterId: cluster.clusterId, changes: [order] })}
-      run={(order, { why }) => calls.alerts.change.call({ clusterId: cluster.clusterId, changes: [order], why })}
+      order={change && { kind: 'alertSettings' as const, clusterId: cluster.clusterId, changes: [change] }}
+      preview={stepsPreview}
+      run={(order, { why }) => calls.alerts.change.call({ ...order, why })}
     />
   );
 }

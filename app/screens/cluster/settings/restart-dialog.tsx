@@ -1,6 +1,7 @@
 import { consentToRestarts } from '../../../../electron/contract/consent.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
+import { stepsPreview } from '../../../actions/steps-preview.tsx';
 import { calls } from '../../../state/calls.ts';
 import { InTurn } from '../in-turn.tsx';
 
@@ -13,8 +14,8 @@ export function RestartDialog({ cluster, onClose }: { cluster: ClusterView; onCl
       description={<span className="font-mono text-xs">{clusterId}</span>}
       verb="Restart the nodes"
       asksWhy
-      order={{ clusterId, consent: consentToRestarts(cluster) }}
-      steps={() => ({ kind: 'restart', clusterId })}
+      order={{ kind: 'restart' as const, clusterId, consent: consentToRestarts(cluster) }}
+      preview={stepsPreview}
       run={(order, { why }) => calls.clusters.restart.call({ ...order, why })}
     >
       <InTurn cluster={cluster} />
