@@ -45,6 +45,7 @@ import { forgetNodesOn } from './provision/members/gone-host.ts';
 import { abandonIn, markInterrupted } from './provision/members/leftovers.ts';
 import { FormerWatch } from './provision/recovery/former-watch.ts';
 import { recoveryHandlers } from './provision/recovery/recovery-calls.ts';
+import { previewAbandonment } from './provision/reseed/abandon.ts';
 import { restoreHandlers } from './provision/restoring/restore-calls.ts';
 import { destroy, forgetCluster, previewDestruction } from './provision/rollout/removal.ts';
 import { storedDuties } from './provision/rollout/duties.ts';
@@ -120,6 +121,7 @@ export function composeControl(outside: Outside) {
     abandonOrder: (clusterId, run) => abandonOrder(shared, clusterId, run),
     disarm: async (clusterId) => disarmAlarms(await data.nodesFor({ clusterId })),
     previewDestruction: (clusterId) => previewDestruction(shared, clusterId),
+    previewAbandonment: (clusterId) => previewAbandonment(store.cluster(clusterId)),
     destroyCluster: ({ clusterId, confirmName }) => beginChange(shared, destroy, { order: { clusterId }, confirmName }),
   };
   const changing: HostChangeParts = {

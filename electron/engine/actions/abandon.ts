@@ -39,6 +39,11 @@ export const abandon: ActionKind<ActionOf<'abandon'>> = {
     // Its warnings say what abandoning does.
     return { ...draft, ...(draft.refusals.length > 0 && { warnings: [] }), abandons: identify(status) };
   },
+  runs(port, status) {
+    const { clusterId, name: host } = status.cluster;
+    const takesBack = hasOrder(status) && whyOrderStays(status).length === 0;
+    return takesBack ? port.previewAbandonment(clusterId).map((what) => ({ host, what })) : [];
+  },
   clashesWith: () => true,
   endsOrders: true,
   async run(port, run, { clusterId }) {

@@ -32,6 +32,7 @@ export interface ActionPort {
 /** `provision` implements this. */
 export interface OtherChanges {
   readonly previewDestruction: (clusterId: string) => Promise<Consequence['runs']>;
+  readonly previewAbandonment: (clusterId: string) => readonly string[];
   readonly destroyCluster: (action: ActionOf<'clusterDestroy'>) => Promise<Operation>;
 }
 
@@ -57,6 +58,8 @@ interface Description<A extends Action> {
   already?(status: ClusterStatus, action: A): string | null;
   /** Predicts the effect, including any reasons to refuse the action. Pure. */
   consequence(status: ClusterStatus, action: A): Draft;
+  /** If another change does the work: what the steps of its plan say. */
+  runs?(port: OtherChanges, status: ClusterStatus): Consequence['runs'] | Promise<Consequence['runs']>;
   /** Whether the action conflicts with an operation that is running on the same cluster. */
   clashesWith?(action: A, running: Operation): boolean;
   /** The action may run even while another operation or another console is changing the cluster. */
@@ -84,8 +87,6 @@ interface InOneStep<A extends Action> {
 
 /** Another change does the work. */
 interface BeginsItself<A extends Action> {
-  /** What the steps of that change's plan say. */
-  readonly runs: (port: OtherChanges, action: A) => Promise<Consequence['runs']>;
   readonly begin: (port: OtherChanges, action: A) => Operation | Promise<Operation>;
 }
 

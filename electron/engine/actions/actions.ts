@@ -110,7 +110,7 @@ export async function previewAction(parts: Looking<ActionContext>, action: Actio
     ...consequence,
     refusals: (plan.refusals ?? []).map(textOf),
     warnings: [...consequence.warnings, ...continues],
-    runs: 'runs' in kind ? await kind.runs(parts, action) : plan.steps.flatMap(({ saysOnHosts = [] }) => saysOnHosts),
+    runs: (await kind.runs?.(parts, facts.status)) ?? plan.steps.flatMap(({ saysOnHosts = [] }) => saysOnHosts),
   };
 }
 

@@ -12,7 +12,7 @@ export const clusterDestroy: ActionKind<ActionOf<'clusterDestroy'>> = {
   offers: ({ cluster }) => [{ kind: 'clusterDestroy', clusterId: cluster.clusterId, confirmName: '' }],
   endsOrders: true,
   consequence: (status, { confirmName }) => destruction(status, confirmName),
-  runs: (port, { clusterId }) => port.previewDestruction(clusterId),
+  runs: (port, { cluster }) => port.previewDestruction(cluster.clusterId),
   begin: (port, action) => port.destroyCluster(action),
 };
 

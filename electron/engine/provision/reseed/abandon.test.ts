@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ReseedOrder, StoredCluster, StoredMember } from '../../store/records.ts';
 import type { ClusterWork } from '../rollout/rollout.ts';
-import { abandonment } from './abandon.ts';
+import { abandonment, previewAbandonment } from './abandon.ts';
 
 const generation = { number: 2, startedAtUnixMs: 1, nextMemberSlot: 4 };
 const fenced = [1, 2].map((slot) => ({ nodeId: `n-${slot}`, didRun: slot === 1 }));
@@ -63,4 +63,13 @@ it('puts back and starts the nodes that were not fenced only if the generation h
   expect(await nodesOf('Put', {})).toEqual(['n-1', 'n-2']);
   expect(await nodesOf('Put', { hasServed: false })).toEqual(['n-1', 'n-2', 'n-3']);
   expect(await nodesOf('Start', { hasServed: false })).toEqual(['n-1', 'n-3']);
+});
+
+it('shows a stop only if the generation has begun', () => {
+  const verbs = [{}, { hasServed: false }].map((given) =>
+    previewAbandonment(planOf(given).cluster)
+      .map((line) => line.split(' ')[0])
+      .join(),
+  );
+  expect(verbs).toEqual(['put,start', 'stop,put,start']);
 });

@@ -3,6 +3,7 @@
  * can show that it has acknowledged nothing, and they show it for good only after these nodes can no longer start.
  */
 import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { runsOf } from '../../changes/admission.ts';
 import type { Change } from '../../changes/change.ts';
 import { FailureError, failureOf, isAbort } from '../../failures/failure.ts';
 import { type Advice, advice, asNextStep } from '../../status/advice.ts';
@@ -77,6 +78,14 @@ export const abandonment: Change<Abandon, AbandonFacts, ProvisioningParts> = {
   },
 };
 
+/** Asks no host, because the steps do not depend on their answers. */
+export function previewAbandonment(cluster: StoredCluster): string[] {
+  const { clusterId, order, lifecycle } = cluster;
+  if (!order || lifecycle === 'destroying') return [];
+  const { signal } = new AbortController();
+  return runsOf(abandonment.plan({ clusterId, order, signal }, { cluster, members: [], nodes: [], away: [] }));
+}
+
 function hasBegun(cluster: StoredCluster): boolean {
   const stage = unfinishedReseed(cluster)?.stage;
   return stage === 'begun' || stage === 'served';
@@ -138,6 +147,7 @@ function stopGeneration(order: ReseedOrder, nodes: readonly NodeOnHost[]): Clust
     {
       title: 'Stop the nodes of the new generation',
       risk: 'stopsVoter',
+      says: 'stop the nodes, unless the new data has taken a write',
       run: (work) => allHosts(nodes, async (on) => void (await stop(work, on))),
     },
     look('Look for writes that came before the stop'),

@@ -28,6 +28,7 @@ export function takingBack(order: ReseedOrder): { steps: ClusterStep[]; sayLeft:
     {
       title: 'Put the data back',
       risk: 'touchesData',
+      says: 'put the data from before back',
       run: (work) =>
         allHosts(membersOf(work, order.fenced), async (member) => {
           if (!(await putBack(work, order, member))) left.push(member);
@@ -36,6 +37,7 @@ export function takingBack(order: ReseedOrder): { steps: ClusterStep[]; sayLeft:
     {
       title: 'Start the nodes that ran',
       risk: 'changesHost',
+      says: 'start the nodes that ran before',
       async run(work) {
         const ran = order.fenced.filter((one) => one.didRun && !isLeft(one));
         await allHosts(membersOf(work, ran), (member) => start(work, member).catch(() => void down.push(member.name)));
