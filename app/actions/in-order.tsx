@@ -1,7 +1,7 @@
 import { Prose } from '../ui/prose.tsx';
 /** The steps of a change, in order. */
-export function InOrder({ runs = [] }: { runs: readonly string[] | undefined }) {
-  if (runs.length === 0) return null;
+export function InOrder({ runs }: { runs: readonly string[] | undefined }) {
+  if (!runs?.length) return null;
   return (
     <section aria-label="Steps">
       <h3 className="mb-1 text-xs font-semibold text-dim">Steps, in this order</h3>

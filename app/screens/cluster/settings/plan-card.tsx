@@ -1,7 +1,7 @@
 import { skipToken, useQuery } from '@tanstack/react-query';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { openClusterDialog } from '../../../actions/requests.ts';
-import { applyPlan, planPreview } from '../../../actions/rollout/apply.tsx';
+import { planPreview } from '../../../actions/rollout/apply.tsx';
 import { PlanView } from '../../../actions/rollout/plan-view.tsx';
 import { isRunning, useOperations } from '../../../live/operations.ts';
 import { calls, perOccasion } from '../../../state/calls.ts';
