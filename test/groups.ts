@@ -6,7 +6,7 @@ const root = join(import.meta.dirname, '..');
 
 /** Tests in test/ that run within one process. */
 const WITHIN_ONE_PROCESS =
-  /^test\/(costs\/|docs\/|scenarios\/|simulation\/fleet\/(?!host\/)|simulation\/previews\/|etcd\/model|released\/(recordings|notes)|bench\/clients\/results|bench\/node\/(figures|http2-frames))/;
+  /^test\/(costs\/|docs\/|scenarios\/|simulation\/fleet\/(?!stories\/|host\/)|simulation\/previews\/|etcd\/model|released\/(recordings|notes)|bench\/clients\/results|bench\/node\/(figures|http2-frames))/;
 const STARTS_PROCESSES = /from 'node:child_process'/;
 const REPLACES_MODULES_OR_GLOBALS = /vi\.(mock|stubGlobal|useFakeTimers)\(|virtual-time\.ts'/;
 

@@ -3,6 +3,8 @@ import { readFileSync } from 'node:fs';
 import { EtcdClient } from '../../electron/engine/etcd/client.ts';
 import type { Client } from './engine-under-test.ts';
 
+type Access = (input: { clusterId: string }) => Promise<Awaited<ReturnType<Client['clusters']['access']>>>;
+
 export interface ClientFiles {
   readonly endpoints: readonly string[];
   readonly ca: string;
@@ -10,18 +12,21 @@ export interface ClientFiles {
   readonly key: string;
 }
 
-export async function copyClientFiles(client: Client, clusterId: string): Promise<ClientFiles> {
+export async function copyClientFiles(
+  client: { clusters: { access: Access } },
+  clusterId: string,
+): Promise<ClientFiles> {
   const { endpoints, tls } = await client.clusters.access({ clusterId });
   const read = (path = '') => readFileSync(path, 'utf8');
   return { endpoints, ca: read(tls?.ca), cert: read(tls?.cert), key: read(tls?.key) };
 }
 
 /** For each endpoint: whether a new connection with these files is answered. */
-export function admitted({ endpoints, ...tls }: ClientFiles): Promise<boolean[]> {
+export function admitted({ endpoints, ...tls }: ClientFiles, read = { serializable: true }): Promise<boolean[]> {
   return Promise.all(
     endpoints.map(async (endpoint) => {
       const client = new EtcdClient({ endpoint, tls }, { callMs: 20_000, connectMs: 20_000 });
-      const answered = client.get('a', { serializable: true }).then(() => true);
+      const answered = client.get('a', read).then(() => true);
       return answered.catch(() => false).finally(() => client.close());
     }),
   );

@@ -1,0 +1,172 @@
+/** One operator's console in a story. Hosts are known by their numbers, from 1. */
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { RotateOrder } from '../../../../electron/contract/certificates.ts';
+import type { MembersChange } from '../../../../electron/contract/members.ts';
+import type { ClusterView, NodeView, Operation } from '../../../../electron/contract/model.ts';
+import type { RestoreSource } from '../../../../electron/contract/restore.ts';
+import { until } from '../../../fixtures/until.ts';
+import { type Calls, SimulatedConsole } from '../console.ts';
+import { CLUSTER, type World } from '../world.ts';
+
+type Begun = Promise<{ readonly operationId: string }>;
+
+/** Hosts have reported by then, or are known to be away. */
+const REPORTED_MS = 4000;
+const why = null;
+
+export class Desk {
+  clusterId = '';
+  /** They go to the console that runs at the time. */
+  readonly calls = this.#callsBelow([]) as Calls;
+  readonly stateDir: string;
+  readonly #name: string;
+  readonly #world: World;
+  readonly #hostIds = new Map<number, string>();
+  #console: SimulatedConsole;
+
+  constructor(name: string, world: World) {
+    this.#name = name;
+    this.#world = world;
+    this.stateDir = join(world.folder, name);
+    this.#console = this.#start(1);
+  }
+
+  close(): void {
+    this.#console.kill();
+  }
+
+  async reopen(release = 1): Promise<void> {
+    this.close();
+    this.#console = this.#start(release);
+    await sleep(REPORTED_MS);
+  }
+
+  async addHosts(numbers: readonly number[], prefix = 'host'): Promise<void> {
+    for (const number of numbers) {
+      const login = { ...this.#world.loginOf(`host-${number}`), name: `${prefix}-${number}` };
+      this.#hostIds.set(number, (await this.calls.hosts.add(login)).hostId);
+    }
+  }
+
+  hostId(number: number): string {
+    return this.#hostIds.get(number) ?? assert.fail(`${this.#name} has no host ${number}`);
+  }
+
+  /** The first one in which it holds. */
+  view(holds: (cluster: ClusterView) => boolean = () => true): Promise<ClusterView> {
+    return until(holds.toString(), async () => {
+      const found = (await this.calls.fleet.get()).clusters.find(({ clusterId }) => clusterId === this.clusterId);
+      assert(found && holds(found), JSON.stringify([found?.health, found?.unfinished]));
+      return found;
+    });
+  }
+
+  whole(): Promise<ClusterView> {
+    return this.view(({ health, unfinished }) => health.level === 'ok' && unfinished.length === 0);
+  }
+
+  async nodeOn(number: number): Promise<NodeView> {
+    const { nodes } = await this.view();
+    return nodes.find(({ hostId }) => hostId === this.hostId(number)) ?? assert.fail(`no node on host ${number}`);
+  }
+
+  async ended(begun: Begun): Promise<Operation> {
+    return this.#console.follow((await begun).operationId);
+  }
+
+  async done(begun: Begun): Promise<Operation> {
+    const operation = await this.ended(begun);
+    assert.equal(operation.state, 'succeeded', JSON.stringify(operation.failure));
+    return operation;
+  }
+
+  async failure(begun: Begun): Promise<Operation['failure']> {
+    const { state, failure, outcome } = await this.ended(begun);
+    assert.equal(state, 'failed', outcome ?? state);
+    return failure;
+  }
+
+  /** Resolves when the first row of this name has begun. */
+  async reaches(step: string, begun: Begun): Promise<void> {
+    const { operationId } = await begun;
+    for (; ; await sleep(5)) {
+      const { steps, endedAtUnixMs, failure } = await this.calls.operations.get({ operationId });
+      assert.equal(endedAtUnixMs, null, `it has ended before "${step}": ${failure?.message}`);
+      if (steps.some((row) => row.step === step && row.state !== 'pending')) return;
+    }
+  }
+
+  /** The next console runs afterwards. */
+  async killedAt(step: string, begun: Begun): Promise<void> {
+    await this.reaches(step, begun);
+    await this.reopen();
+  }
+
+  plan() {
+    return this.calls.clusters.plan({ clusterId: this.clusterId });
+  }
+
+  apply(plan: string | null = null): Begun {
+    return this.calls.clusters.apply({ name: CLUSTER, plan, why });
+  }
+
+  restart(): Begun {
+    return this.calls.clusters.restart({ clusterId: this.clusterId, why });
+  }
+
+  abandon(): Begun {
+    return this.calls.actions.run({ kind: 'abandon', clusterId: this.clusterId });
+  }
+
+  destroy(): Begun {
+    return this.calls.actions.run({ kind: 'clusterDestroy', clusterId: this.clusterId, confirmName: CLUSTER });
+  }
+
+  async act(kind: 'nodeStart' | 'nodeStop' | 'nodeKill', host: number): Begun {
+    return this.calls.actions.run({ kind, clusterId: this.clusterId, nodeId: (await this.nodeOn(host)).nodeId });
+  }
+
+  rotate(order: Partial<RotateOrder> = {}): Begun {
+    const usual = { clusterId: this.clusterId, authority: false, hold: false, why };
+    return this.calls.clusters.rotateCertificates({ ...usual, ...order });
+  }
+
+  changeMembers(change: MembersChange, confirmName: string | null = null): Begun {
+    return this.calls.clusters.changeMembers({ change, confirmName, acceptOutage: false, why });
+  }
+
+  restore(source: RestoreSource): Begun {
+    return this.calls.restores.run({ clusterId: this.clusterId, source, confirmName: CLUSTER, why });
+  }
+
+  /** With the survivors of the preview. */
+  async recover({ acceptLoss = false } = {}): Begun {
+    const { clusterId } = this;
+    const { refusals, nodes, consent } = await this.calls.recoveries.preview({ clusterId });
+    assert.deepEqual(refusals, []);
+    const survivors = nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId);
+    return this.calls.recoveries.run({ clusterId, survivors, consent, acceptLoss, confirmName: CLUSTER, why });
+  }
+
+  /** From the record on the first host. */
+  async adopt(authority: string | null = null) {
+    const asked = { hostIds: [this.hostId(1)], cluster: null, authority };
+    const { digest } = await this.calls.clusters.lookToAdopt(asked);
+    return this.calls.clusters.adopt({ ...asked, digest });
+  }
+
+  #start(release: number): SimulatedConsole {
+    const world = this.#world;
+    const onError = (error: unknown) => world.story.fail('no internal error', JSON.stringify(error));
+    const watcher = { onPlanned() {}, onStep() {}, onScript() {}, onError };
+    return new SimulatedConsole({ name: this.#name, world, watcher, release });
+  }
+
+  #callsBelow(path: readonly string[]): unknown {
+    const find = (calls: object) => path.reduce((group, name) => Reflect.get(group, name) as object, calls);
+    const call = (input: unknown) => this.#console.use((calls) => (find(calls) as (input: unknown) => unknown)(input));
+    return new Proxy(call, { get: (_, name: string) => this.#callsBelow([...path, name]) });
+  }
+}

@@ -1,0 +1,104 @@
+import { describe, expect } from 'vitest';
+import type { Desk } from './desk.ts';
+import type { Stage } from './stage.ts';
+import { saying, story } from './story.ts';
+
+async function loseMajority(ann: Desk, stage: Stage): Promise<void> {
+  stage.powerOff(2, 3);
+  await ann.reopen();
+}
+
+/** Makes the next script slow, so that hosts have time to return within its step. */
+function delayNextScript({ hosts }: Stage): void {
+  const usual = hosts.onCall;
+  hosts.onCall = () => {
+    hosts.onCall = usual;
+    return { arrivesAfterMs: 15_000 };
+  };
+}
+
+describe('a majority that returns', () => {
+  story('stays after a destruction that has deleted nothing', async (ann, stage) => {
+    stage.refuseSsh([1, 2, 3]);
+    await ann.reopen();
+    await ann.failure(ann.destroy());
+    stage.refuseSsh([]);
+    await stage.put(1, 'after the destruction');
+    const remedies = [{ kind: 'destroyCluster' }, { kind: 'abandonChange' }];
+    await expect(ann.apply()).rejects.toMatchObject({ data: { kind: 'unfinishedChange', remedies } });
+    await ann.done(ann.abandon());
+    await ann.whole();
+    expect(await stage.get(2, 'after the destruction')).toBe('new');
+  });
+
+  story('ends a recovery that has read the disks, and the survivor starts again', async (ann, stage) => {
+    await loseMajority(ann, stage);
+    const recovery = ann.recover();
+    await ann.reaches('Read the disks again', recovery);
+    delayNextScript(stage);
+    stage.refuseSsh([2, 3]);
+    stage.powerOn(2, 3);
+    await stage.put(2, 'before the generation');
+    expect(await ann.failure(recovery)).toMatchObject({
+      kind: 'consentOutdated',
+      message: saying('node-2 serves clients'),
+    });
+    expect(await stage.get(1, 'before the generation')).toBe('new');
+    stage.refuseSsh([]);
+    await ann.reopen();
+    await ann.whole();
+  });
+
+  story('takes back a recovery that has set the data aside, before the survivor starts', async (ann, stage) => {
+    await loseMajority(ann, stage);
+    const recovery = ann.recover();
+    await ann.reaches('Runtime', recovery);
+    stage.powerOn(2, 3);
+    for (const host of [2, 3]) stage.host(host).services.powerOff();
+    expect(JSON.stringify(await ann.failure(recovery))).toMatch(/consentOutdated.*host-2 answers again.*is abandoned/);
+    for (const host of [2, 3]) stage.host(host).services.boot();
+    await stage.put(2, 'after the generation');
+    expect(await stage.get(1, 'after the generation')).toBe('new');
+  });
+});
+
+describe('a recovered node that is lost too', () => {
+  story(
+    'is followed by a former member only if that loss is accepted. What an interrupted recovery has read is kept',
+    async (ann, stage) => {
+      const preview = async () => {
+        const { losesAll, account } = await ann.calls.recoveries.preview({ clusterId: ann.clusterId });
+        return [losesAll, account?.generation];
+      };
+      const { dataDir } = stage.place.node((await ann.nodeOn(3)).nodeId);
+      await stage.put(3, 'first');
+      await loseMajority(ann, stage);
+      await ann.done(ann.recover());
+      const second = await stage.put(1, 'second');
+      stage.powerOn(3);
+      await ann.reopen();
+      await ann.view(({ unfinished }) => unfinished.join().includes('stopped for good'));
+
+      stage.powerOff(1);
+      await ann.reopen();
+      expect(await preview()).toEqual([true, 1]);
+      expect(await ann.failure(ann.recover())).toMatchObject({ kind: 'lossNotAccepted' });
+      await ann.done(ann.recover({ acceptLoss: true }));
+      expect(await stage.put(3, 'third')).toBeGreaterThan(second + 999_000_000);
+      expect(await stage.get(3, 'first')).toBe('new');
+
+      stage.powerOff(3);
+      stage.host(3).files.remove(`${dataDir}/superblock`);
+      stage.powerOn(3);
+      await ann.reopen();
+      await ann.reaches('Start node', ann.recover());
+      stage.powerOff(3);
+      stage.powerOn(1);
+      stage.host(1).services.powerOff();
+      await ann.reopen();
+      expect(await preview()).toEqual([false, 4]);
+      await ann.done(ann.recover());
+      expect(await stage.get(1, 'third')).toBe('new');
+    },
+  );
+});
