@@ -134,7 +134,10 @@ describe.skipIf(process.platform !== 'linux')('backup and restore', { timeout: 2
     expect((await under.client.fleet.get()).clusters.map((cluster) => cluster.name)).toEqual(['demo']);
   });
 
-  it('begins a new cluster with it, which goes on from there', async () => {
+  it('begins a new cluster with it, also after a kill, which goes on from there', async () => {
+    await under.engine.close();
+    await killAtStep({ stateDir, resources, work: ['restore', 'copy', file] }, 'Start node');
+    under = await startEngine(stateDir, resources, slowTimeouts);
     const started = await restore(file, 'copy');
     expect(started.manifest).toEqual(manifest);
     const operation = await succeeded(under.client, started.operationId);
@@ -173,7 +176,7 @@ describe.skipIf(process.platform !== 'linux')('backup and restore', { timeout: 2
     const path = join(stateDir, 'nightly.db');
     const access = [`--endpoints=${endpoints[0]}`, `--cacert=${tls?.ca}`, `--cert=${tls?.cert}`, `--key=${tls?.key}`];
     await promisify(execFile)(ETCDCTL, [...access, 'snapshot', 'save', path]);
-    const place = { name: 'raised', hostIds, peerPort: null, clientPort: null };
+    const place = { name: 'raised', hostIds: hostIds.slice(0, 1), peerPort: null, clientPort: null };
     const started = await under.client.backups.restore({ ...place, path, revisionBump: 5e9 });
     expect(started.manifest).toMatchObject({ format: 'etcd' });
     await succeeded(under.client, started.operationId);
@@ -184,26 +187,6 @@ describe.skipIf(process.platform !== 'linux')('backup and restore', { timeout: 2
       await expect(pairsAt(to, revision)).rejects.toThrow('compacted');
     }
     expect(await under.client.clusters.plan({ clusterId: started.clusterId })).toMatchObject({ changes: 0 });
-  });
-
-  it('goes on without the file where an engine was killed on the way', async () => {
-    await under.engine.close();
-    const moved = join(stateDir, 'moved.backup');
-    copyFileSync(file, moved);
-    // The second run is the same command, and continues the first.
-    for (const step of ['Configuration', 'Start node'])
-      await killAtStep({ stateDir, resources, work: ['restore', 'late', moved] }, step);
-    writeFileSync(moved, 'gone');
-    under = await startEngine(stateDir, resources);
-    const late = (await under.client.fleet.get()).clusters.find((cluster) => cluster.name === 'late');
-    await succeeded(
-      under.client,
-      (await under.client.clusters.resume({ clusterId: late?.clusterId ?? '' })).operationId,
-    );
-    const [from] = await clientsOf(clusterId);
-    const wanted = await pairsAt(from as EtcdClient, manifest.revision);
-    for (const to of await clientsOf(late?.clusterId ?? ''))
-      expect(await pairsAt(to, manifest.revision)).toEqual(wanted);
   });
 
   it('saves what one node knows where the others are gone for good, as it advises', async () => {

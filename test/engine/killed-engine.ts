@@ -1,10 +1,11 @@
 /**
  * An engine that is meant to be killed: works on the cluster of its state folder and tells each step on stdout as it begins.
  * Arguments: state folder, resources as JSON, and what to do: `tryIt`, `apply NAME`, `restart NAME`, `destroy NAME`, `rotate NAME`,
- * `recover NAME`, `drill NAME TEXT`, `restore NAME FILE`, `restoreInPlace NAME FILE` (without a file, it goes back), `members NAME CHANGE` with the change as JSON, or `move HOST PLACE` with address and port as JSON.
+ * `recover NAME`, `drill NAME TEXT`, `restore NAME FILE`, `restoreInPlace NAME FILE`, `members NAME CHANGE` with the change as JSON, or `move HOST PLACE` with address and port as JSON.
  */
 import { membersChangeSchema } from '../../electron/contract/members.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
+import { slowTimeouts } from '../fixtures/light.ts';
 import { until } from '../fixtures/until.ts';
 import { type Client, confirmNameOf, startEngine } from './engine-under-test.ts';
 import { beginRecovery } from './recovery.ts';
@@ -23,8 +24,7 @@ async function begin(client: Client, [what = '', name = '', path = '']: string[]
   const cluster = (await client.fleet.get()).clusters.find((one) => one.name === name);
   const clusterId = cluster?.clusterId ?? '';
   if (what === 'restoreInPlace') {
-    const source =
-      path === '' ? ({ kind: 'setAside', generation: null } as const) : ({ kind: 'backup', path } as const);
+    const source = { kind: 'backup', path } as const;
     return (await client.restores.run({ clusterId, source, confirmName: name, why: 'killed' })).operationId;
   }
   if (what === 'drill') {
@@ -49,11 +49,10 @@ async function begin(client: Client, [what = '', name = '', path = '']: string[]
 
 const [stateDir = '', resources = '', ...asked] = process.argv.slice(2);
 const lockSeconds = process.env['SYNOD_TEST_LOCK_SECONDS'];
-const { client, engine } = await startEngine(
-  stateDir,
-  JSON.parse(resources) as EngineResources,
-  lockSeconds === undefined ? {} : { lockSeconds: Number(lockSeconds) },
-);
+const { client, engine } = await startEngine(stateDir, JSON.parse(resources) as EngineResources, {
+  ...slowTimeouts,
+  ...(lockSeconds !== undefined && { lockSeconds: Number(lockSeconds) }),
+});
 const operationId = await begin(client, asked);
 process.stdout.write('begun\n');
 const told = new Set<string>();

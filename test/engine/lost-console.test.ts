@@ -1,6 +1,6 @@
 /**
  * A cluster whose nodes are of the first release, so they load certificates only at a start and have no socket for
- * consoles: its certificates expire, then its only console is lost, and then the next one in the middle of the repair.
+ * consoles: its certificates expire, and then its only console is lost.
  */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -15,8 +15,6 @@ import { printed } from './printed.ts';
 import { type Console, Consoles } from './two-consoles.ts';
 
 const ALL = [true, true, true];
-const NONE = [false, false, false];
-const passphrase = 'correct horse battery';
 const canRun = process.platform === 'linux' && hasReleased();
 
 describe.runIf(canRun)('a cluster of the first release', { timeout: 240_000 }, () => {
@@ -25,7 +23,6 @@ describe.runIf(canRun)('a cluster of the first release', { timeout: 240_000 }, (
   let current: Console;
   let clusterId = '';
   let old: ClientFiles;
-  let sealed = '';
 
   beforeAll(async () => {
     resources = withSmallRuntime(await buildResources(consoles.dist), consoles.dist);
@@ -104,39 +101,6 @@ describe.runIf(canRun)('a cluster of the first release', { timeout: 240_000 }, (
     // The same command again, as after an interruption, must not end the old clients.
     expect(await rotate({ authority: true })).toMatchObject({ state: 'succeeded' });
     expect(await admitted(old)).toEqual(ALL);
-  });
-
-  it('is adopted while it trusts two authorities, and refuses their clients only at the end', async () => {
-    const between = await copyClientFiles(current.client, clusterId);
-    expect((await loseConsole()).differences).toContainEqual(expect.stringContaining('the nodes also trust'));
-    expect(await rotate({ authority: true, confirmName: 'orders' })).toMatchObject({ state: 'succeeded' });
-    const newest = await copyClientFiles(current.client, clusterId);
-    expect(await Promise.all([old, between, newest].map(admitted))).toEqual([ALL, ALL, ALL]);
-    expect(await rotate({ finish: true })).toMatchObject({ state: 'succeeded' });
-    const withNewCa = [old, between].map((files) => ({ ...files, ca: newest.ca }));
-    expect(await Promise.all([...withNewCa, newest].map(admitted))).toEqual([NONE, NONE, ALL]);
-    expect(await until('a write', () => swapped(newest, 'a', 'last'))).toBe('first');
-    expect(await view()).toMatchObject({ keys: { authorityKey: 'onlyHere', replacement: null }, unfinished: [] });
-    const exported = await current.client.clusters.exportKeys({ clusterId, passphrase });
-    sealed = exported.sealed;
-    expect((await view())?.keys?.authorityKey).toBe('onlyHere');
-    await current.client.clusters.noteKeysSaved({ clusterId, authority: exported.authority });
-    expect((await view())?.keys?.authorityKey).toBe('copied');
-    expect(await current.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, warnings: [] });
-  });
-
-  it('keeps the clients that have moved if the console is lost in the pause, and the next has the old key', async () => {
-    expect(await rotate({ authority: true, hold: true })).toMatchObject({ state: 'succeeded' });
-    const moved = await copyClientFiles(current.client, clusterId);
-    await loseConsole();
-    await current.client.clusters.importKeys({ sealed, passphrase });
-    const { failure } = await rotate({ finish: true });
-    expect(failure).toMatchObject({ kind: 'rotationUnderWay', remedies: [{ kind: 'replaceLostAuthority' }] });
-    expect(await rotate({ authority: true, confirmName: 'orders' })).toMatchObject({ state: 'succeeded' });
-    expect([await admitted(moved), await admitted(await copyClientFiles(current.client, clusterId))]).toEqual([
-      ALL,
-      ALL,
-    ]);
   });
 });
 

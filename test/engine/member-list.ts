@@ -15,18 +15,16 @@ export async function memberList(endpoint: string, tls: AccessFiles | null, serv
 }
 
 /** As etcd's clients hear of it, from every node under its address of now and by a certificate that names it. */
-export async function servingAddresses(under: EngineUnderTest, clusterId: string, at?: readonly string[]) {
+export async function servingAddresses(under: EngineUnderTest, clusterId: string) {
   const { endpoints, tls } = await under.client.clusters.access({ clusterId });
   if (tls === null) throw new Error('it has no certificates');
   const [ca = '', cert = '', key = ''] = [tls.ca, tls.cert, tls.key].map((path) => readFileSync(path, 'utf8'));
   return Promise.all(
-    endpoints
-      .filter((endpoint) => at?.includes(new URL(endpoint).hostname) ?? true)
-      .map(async (endpoint) => {
-        const client = new EtcdClient({ endpoint, tls: { ca, cert, key } });
-        await client.get('a');
-        client.close();
-        return new URL(endpoint).hostname;
-      }),
+    endpoints.map(async (endpoint) => {
+      const client = new EtcdClient({ endpoint, tls: { ca, cert, key } });
+      await client.get('a');
+      client.close();
+      return new URL(endpoint).hostname;
+    }),
   );
 }

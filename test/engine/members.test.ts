@@ -1,6 +1,6 @@
 /**
  * Members of a cluster come, go, replace a dead one and move to another folder while clients write, also by an engine that is killed on
- * the way: every acknowledged write is there afterwards.
+ * the way: every acknowledged write is there afterwards. Other branches are in test/simulation/fleet/stories/members.ts.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -37,8 +37,8 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
 
   beforeAll(async () => {
     resources = withSmallRuntime(await buildResources(consoles.dist), consoles.dist);
-    await consoles.up(resources, 6);
-    at = await consoles.start(resources, ['d-1', 'd-2', 'd-3', 'd-4', 'd-5', 'd-6']);
+    await consoles.up(resources, 4);
+    at = await consoles.start(resources, ['d-1', 'd-2', 'd-3', 'd-4']);
     const created = await at.client.clusters.create({ name: 'orders', hostIds: hostIds(1, 2, 3), ...ports });
     await succeeded(at.client, created.operationId);
     clusterId = created.clusterId;
@@ -57,11 +57,6 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     return [...nodes, ...leaving].find((node) => node.hostId === hostId(number))?.nodeId ?? '';
   };
   const add = (number: number): MembersChange => ({ kind: 'add', clusterId, hostId: hostId(number), ...anyPorts });
-  const remove = async (number: number): Promise<MembersChange> => ({
-    kind: 'remove',
-    clusterId,
-    nodeId: await nodeOn(number),
-  });
   const begin = async (change: MembersChange) =>
     (
       await at.client.clusters.changeMembers({
@@ -117,82 +112,31 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     ).rejects.toMatchObject({ data: { kind: 'notConfirmed', nextStep: 'Type node-1 to confirm.' } });
   });
 
-  it('grow from three to five, and shrink to three again', async () => {
+  it('grow from three to four, and lose their leader', async () => {
     const gapMs = await underLoad(async () => {
       const operation = await done(add(4));
       expect(operation.outcome).toMatch(/node-4 on d-4 votes\. orders has 4 voters, and 4 of them work/);
       expect(await refusals(add(4))).toEqual([]);
       const elsewhere = { kind: 'add', clusterId, hostId: hostId(4), ...anyPorts, dataFolder: '/srv' } as const;
       expect(await refusals(elsewhere)).toEqual([expect.stringMatching(/^node-4 has joined already/)]);
-      await done(add(5));
-      expect(await standings()).toEqual({ hosts: ['d-1', 'd-2', 'd-3', 'd-4', 'd-5'], voters: 5 });
+
+      expect(await standings()).toEqual({ hosts: ['d-1', 'd-2', 'd-3', 'd-4'], voters: 4 });
       await nothingToDo();
       const leader = (await cluster()).leader?.nodeId ?? '';
       const removed = await done({ kind: 'remove', clusterId, nodeId: leader });
       expect(removed.steps.map(({ step }) => step)).toContain('Hand over');
       expect(removed.outcome).toContain('equals what it was at');
-      const { nodes } = await cluster();
-      await done({ kind: 'remove', clusterId, nodeId: nodes[0]?.nodeId ?? '' });
     });
     const told = (await at.client.events.list({ clusterId, beforeEventId: null, limit: 200 }))
       .filter(({ text }) => text.startsWith('under ballot'))
       .map(({ text }) => Number(/there was no leader for (\d+) ms/.exec(text)?.[1] ?? 0));
-    expect(told.length).toBeGreaterThan(4);
+    expect(told.length).toBeGreaterThan(2);
     expect(Math.max(...told)).toBeLessThan(gapMs + CLOCK_DOUBT_MS);
     expectShortGap(gapMs);
     expect((await cluster()).quorum).toMatchObject({ voters: 3, size: 2, working: 3, tolerates: 1 });
     expect((await standings()).hosts).toHaveLength(3);
     await nothingToDo();
     expect(await at.client.audit.list({ limit: 1 })).toMatchObject([{ kind: 'membersChange', why: 'a test' }]);
-  });
-
-  it('go on where an engine was killed that added one, and one that removed one', async () => {
-    const free = [1, 2, 3, 4, 5, 6].find((number) => namesOn(number).length === 0) ?? 0;
-    await underLoad(async () => {
-      await consoles.close(at.stateDir);
-      const killed = (change: MembersChange) => ({
-        stateDir: at.stateDir,
-        resources,
-        work: ['members', 'orders', JSON.stringify(change)],
-      });
-      await killAtStep(killed(add(free)), 'Catch up');
-      at = await consoles.again(at, resources);
-      await done(add(free));
-      expect(await standings()).toMatchObject({ voters: 4 });
-      const change: MembersChange = await remove(free);
-      await consoles.close(at.stateDir);
-      await killAtStep(killed(change), 'Remove programs');
-      at = await consoles.again(at, resources);
-      const view = await cluster();
-      expect(view.unfinished.join(' ')).toContain('was removed, but its host was not cleaned');
-      expect(printed(view)).toContain('synod cluster remove-node orders ');
-      await done(change);
-    });
-    expect(await standings()).toMatchObject({ voters: 3 });
-    expect(namesOn(free)).toEqual([]);
-    await nothingToDo();
-  });
-
-  it('replace one whose node is dead, and know what its host still carries', async () => {
-    const { nodes } = await cluster();
-    const dead = nodes.find((node) => node.condition === 'follower') ?? nodes[0];
-    const deadAt = at.hosts.findIndex((host) => host.hostId === dead?.hostId) + 1;
-    const free = [1, 2, 3, 4, 5, 6].find((number) => namesOn(number).length === 0) ?? 0;
-    const stop = { kind: 'nodeStop', clusterId, nodeId: dead?.nodeId ?? '' } as const;
-    await succeeded(at.client, (await at.client.actions.run(stop)).operationId);
-    const other = nodes.find((node) => node.nodeId !== dead?.nodeId)?.nodeId ?? '';
-    expect((await refusals({ kind: 'remove', clusterId, nodeId: other })).join(' ')).toMatch(
-      /1 of 2 voters working.* is not working now/,
-    );
-    const change = { ...add(free), kind: 'replace', nodeId: dead?.nodeId ?? '' } as MembersChange;
-    const gapMs = await underLoad(async () => {
-      const operation = await done(change);
-      expect(operation.outcome).toMatch(/votes in place of/);
-    });
-    expectShortGap(gapMs);
-    expect(await standings()).toMatchObject({ voters: 3 });
-    expect(namesOn(deadAt)).toEqual([]);
-    await nothingToDo();
   });
 
   it('give a node whose disk was lost a successor on the same host, as each message says', async () => {
@@ -272,23 +216,6 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     await succeeded(at.client, (await at.client.clusters.apply({ name: 'orders', plan: null, why: null })).operationId);
     expect([existsSync(join(dataFolder, 'synod', nodeId, 'data/log')), existsSync(outdated)]).toEqual([true, false]);
     await nothingToDo();
-    await underLoad(async () => {
-      await done({ kind: 'move', clusterId, nodeId, dataFolder: null });
-    });
-    expect(readdirSync(dataFolder)).toEqual([]);
-    await nothingToDo();
-  });
-
-  it('go to another host also where there is only one', async () => {
-    // Other tests' labs have the same addresses, and one of them needs the standard ports.
-    const request = { name: 'solo', hostIds: hostIds(1), peerPort: 17_782, clientPort: 17_781 };
-    const made = await at.client.clusters.create(request);
-    await succeeded(at.client, made.operationId);
-    const { nodes } = (await at.client.fleet.get()).clusters.find((one) => one.name === 'solo') ?? { nodes: [] };
-    const change = { ...add(2), kind: 'replace', clusterId: made.clusterId, nodeId: nodes[0]?.nodeId ?? '' } as const;
-    expect((await done(change as MembersChange)).outcome).toContain('solo has 1 voter, and 1 of them work');
-    const destroy = { kind: 'clusterDestroy', clusterId: made.clusterId, confirmName: 'solo' } as const;
-    await succeeded(at.client, (await at.client.actions.run(destroy)).operationId);
   });
 
   it('are all taken down by the cluster, with nothing left on any host', async () => {

@@ -1,6 +1,6 @@
 /**
- * Hosts of a cluster get other addresses while clients write: the nodes follow, one after the other, also where the engine was killed on the
- * way. Every acknowledged write is there afterwards, and all that clients saw is one history.
+ * Hosts of a cluster get other addresses, with real host keys, sockets and certificates.
+ * Its other branches are in test/simulation/fleet/stories/moved-host.ts.
  */
 import { X509Certificate } from 'node:crypto';
 import { appendFileSync, readFileSync } from 'node:fs';
@@ -19,7 +19,6 @@ import {
   type EngineUnderTest,
   ended,
   makeStateDir,
-  snapshotWhere,
   startEngine,
   succeeded,
   withSmallRuntime,
@@ -44,8 +43,14 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     resources = withSmallRuntime(await buildResources(dist), dist);
     under = await startEngine(stateDir, resources, slowTimeouts);
     second = await startEngine(secondDir, resources);
-    const { operationId } = await under.client.lab.tryIt({ nodes: 3 });
-    clusterId = (await succeeded(under.client, operationId)).clusterId ?? '';
+    const { client } = under;
+    await succeeded(client, (await client.lab.up({ hosts: 3 })).operationId);
+    const { hosts } = await client.fleet.get();
+    // No other test's lab has these addresses.
+    for (const [at, { hostId, name }] of hosts.entries())
+      await client.hosts.change({ hostId, ...(await addresses.answersAt(name, `127.66.1.${at + 1}`)) });
+    const request = { name: 'orders', hostIds: hosts.map(({ hostId }) => hostId), peerPort: null, clientPort: null };
+    clusterId = (await succeeded(client, (await client.clusters.create(request)).operationId)).clusterId ?? '';
   });
   afterAll(async () => {
     await under.engine.close();
@@ -85,7 +90,7 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     expectShortGap(gapMs);
   };
 
-  const membersByEachNode = (at?: readonly string[]) => servingAddresses(under, clusterId, at);
+  const membersByEachNode = () => servingAddresses(under, clusterId);
 
   it('says what it means, and changes nothing, before it is asked for', async () => {
     const { hostId, address } = await hostNamed('host-3');
@@ -117,151 +122,11 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     expect((await hostNamed('host-3')).address).toBe(address);
   });
 
-  it('takes its node along while the others serve', async () => {
-    const to = await addresses.answersAt('host-3', '127.66.0.3');
-    await underLoad('host-3', async () => {
-      const operation = await move('host-3', to);
-      expect(operation.steps.filter(({ step }) => step === 'Catch up')).toHaveLength(3);
-    });
-    expect(await membersByEachNode()).toContain('127.66.0.3');
-    expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
-    const { behind, record } = await under.client.clusters.shared({ clusterId });
-    expect({ behind, record }).toMatchObject({
-      behind: null,
-      record: { title: expect.stringContaining('Move host-3') },
-    });
-  });
-
-  it('goes on where the engine was killed, and takes a node along that was down', async () => {
-    const to = await addresses.answersAt('host-2', '127.66.0.2');
-    const { name, nodes } = await clusterNow();
-    const { hostId } = await hostNamed('host-2');
-    const nodeId = nodes.find((node) => node.hostId === hostId)?.nodeId ?? '';
-    await succeeded(
-      under.client,
-      (await under.client.actions.run({ kind: 'nodeStop', clusterId, nodeId })).operationId,
-    );
-    await underLoad('host-2', async () => {
-      await under.engine.close();
-      await killAtStep({ stateDir, resources, work: ['move', 'host-2', JSON.stringify(to)] }, 'Certificates');
-      await killAtStep({ stateDir, resources, work: ['apply', name] }, 'Catch up');
-      under = await startEngine(stateDir, resources);
-      // The same, asked for again.
-      await move('host-2', to);
-    });
-    expect((await membersByEachNode()).toSorted()).toEqual(expect.arrayContaining(['127.66.0.2', '127.66.0.3']));
-    expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
-  });
-
   const switchOff = async () => {
     // In this order, or the engine starts new agents while the old ones are ended.
     addresses.close();
     await endLabProcesses(labRootFor(stateDir), 0);
   };
-
-  it('waits for the others where all have moved, until most of them answer', async () => {
-    // The machines were switched off, taken to another data centre, and switched on.
-    await switchOff();
-    const change = async (name: string, address: string) => {
-      const { hostId } = await hostNamed(name);
-      return under.client.hosts.change({ hostId, ...(await addresses.answersAt(name, address)) });
-    };
-    const first = await change('host-1', '127.66.1.1');
-    expect(first).toMatchObject({
-      operationIds: [],
-      waiting: [expect.stringContaining('host-2 and host-3 do not answer')],
-    });
-    const second = await change('host-2', '127.66.1.2');
-    expect(await ended(under.client, second.operationIds[0] ?? '')).toMatchObject({
-      state: 'failed',
-      failure: { kind: 'hostsLeft', message: expect.stringContaining('host-3 does not answer') },
-    });
-    expect(await membersByEachNode(['127.66.1.1', '127.66.1.2'])).toHaveLength(2);
-    const last = await change('host-3', '127.66.1.3');
-    await succeeded(under.client, last.operationIds[0] ?? '');
-    expect((await membersByEachNode()).toSorted()).toEqual(['127.66.1.1', '127.66.1.2', '127.66.1.3']);
-    expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
-  });
-
-  it('follows where another host is down, which follows once it is back', async () => {
-    const { name } = await clusterNow();
-    const down = await hostNamed('host-3');
-    const { hostId } = await hostNamed('host-2');
-    const apply = async () => {
-      const { operationId } = await under.client.clusters.apply({ name, plan: null, why: null });
-      return ended(under.client, operationId);
-    };
-    await addresses.cutPower('host-3');
-    await snapshotWhere(under.client, ({ clusters: [cluster] }) => {
-      const lost = cluster?.nodes.find((node) => node.hostId === down.hostId);
-      return lost?.condition === 'unknown' && cluster?.quorum.working === 2 && cluster.leader !== null;
-    });
-    const { operationId } = await under.client.clusters.restart({ clusterId, why: null });
-    expect(await ended(under.client, operationId)).toMatchObject({
-      failure: {
-        kind: 'wouldLoseQuorum',
-        nextStep: expect.stringContaining('If host-3 is gone for good, first remove node-'),
-        remedies: [{ kind: 'removeNode' }, { kind: 'replaceNode' }],
-      },
-    });
-
-    const to = await addresses.answersAt('host-2', '127.66.2.2');
-    // Its old address is still there, and with it a quorum that has no node to spare.
-    const { operationIds, waiting } = await under.client.hosts.change({ hostId, ...to });
-    expect(waiting).toEqual([]);
-    expect(await ended(under.client, operationIds[0] ?? '')).toMatchObject({
-      state: 'failed',
-      failure: { kind: 'hostsLeft', message: expect.stringContaining('fewer than 2 nodes working') },
-    });
-    expect(await membersByEachNode(['127.66.1.1'])).toHaveLength(1);
-
-    await addresses.cutPower('host-2');
-    await addresses.answersAt('host-2', to.address, { port: to.port });
-    // The last samples from before the cut still show a quorum.
-    await snapshotWhere(
-      under.client,
-      ({ hosts, clusters: [cluster] }) =>
-        cluster?.health.level === 'bad' &&
-        hosts.some((host) => host.hostId === hostId && host.reachability.state === 'reachable'),
-    );
-    expect(await under.client.clusters.plan({ clusterId })).toMatchObject({
-      refusals: [],
-      warnings: expect.arrayContaining([expect.stringContaining('host-3')]),
-    });
-    expect(await apply()).toMatchObject({
-      state: 'failed',
-      failure: { kind: 'hostsLeft', message: expect.stringContaining('host-3 does not answer') },
-    });
-    expect(await membersByEachNode(['127.66.1.1', '127.66.2.2'])).toHaveLength(2);
-
-    await addresses.answersAt('host-3', down.address, { port: down.port });
-    expect(await apply()).toMatchObject({ state: 'succeeded' });
-    expect(await membersByEachNode()).toHaveLength(3);
-    expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
-  });
-
-  it('leaves a node stopped that was stopped on purpose, and says so', async () => {
-    const { hostId } = await hostNamed('host-2');
-    const node = (await clusterNow()).nodes.find((one) => one.hostId === hostId);
-    const act = async (kind: 'nodeStart' | 'nodeStop') => {
-      const { operationId } = await under.client.actions.run({ kind, clusterId, nodeId: node?.nodeId ?? '' });
-      await succeeded(under.client, operationId);
-    };
-    await act('nodeStop');
-    const to = await addresses.answersAt('host-2', '127.66.3.2');
-    const { warnings } = await under.client.hosts.previewChange({ hostId, ...to });
-    expect(warnings.join('\n')).toContain(`${node?.name} of`);
-    const { operationIds } = await under.client.hosts.change({ hostId, ...to });
-    expect(await ended(under.client, operationIds[0] ?? '')).toMatchObject({
-      state: 'failed',
-      failure: { kind: 'hostsLeft', nextStep: expect.stringContaining(`start ${node?.name}`) },
-    });
-    expect((await clusterNow()).nodes.find((one) => one.hostId === hostId)).toMatchObject({ condition: 'stopped' });
-    await act('nodeStart');
-    // The same, asked for again, does the rest.
-    await move('host-2', to);
-    expect(await membersByEachNode()).toContain('127.66.3.2');
-  });
 
   /** Takes over the cluster from host-3, or what became of it. */
   const adopt = async () => {

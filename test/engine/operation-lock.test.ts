@@ -1,10 +1,13 @@
-/** Two consoles that want to change one cluster: at once, after each other's death, and after a sleep. Real engines, some to be killed. */
+/**
+ * Two consoles that want to change one cluster: at once, after a death, and after a sleep. Real engines, some to be killed.
+ * Its other branches are in test/simulation/fleet/stories/adoption.ts.
+ */
+import { readdirSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Operation } from '../../electron/contract/model.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
 import { ownerIn } from '../../electron/engine/provision/record/lock-file.ts';
 import { until } from '../fixtures/until.ts';
-import { buildResources, ended, succeeded, withSmallRuntime } from './engine-under-test.ts';
+import { buildResources, ended, snapshotWhere, succeeded, withSmallRuntime } from './engine-under-test.ts';
 import { killAtStep, pauseAtStep } from './kill-engine.ts';
 import { type Console, Consoles } from './two-consoles.ts';
 
@@ -29,9 +32,7 @@ describe.skipIf(process.platform !== 'linux')('the operation lock of a cluster',
     const created = await first.client.clusters.create({ name: 'orders', hostIds, ...ports });
     await succeeded(first.client, created.operationId);
     clusterId = created.clusterId;
-    const { sealed } = await first.client.clusters.exportKeys({ clusterId, passphrase });
     second = await consoles.start(resources, ['b-1', 'b-2', 'b-3'], { lockSeconds });
-    await second.client.clusters.importKeys({ sealed, passphrase });
     await adoptAt(second);
   }, 180_000);
   afterAll(async () => {
@@ -48,7 +49,6 @@ describe.skipIf(process.platform !== 'linux')('the operation lock of a cluster',
     ended(client, (await client.clusters.restart({ clusterId, why: null })).operationId);
   const locks = () => consoles.filesAt('locks', `${clusterId}.json`);
   const records = () => consoles.filesAt('clusters', `${clusterId}.json`);
-  const lockStep = ({ steps }: Operation) => steps.find(({ step }) => step === 'Lock');
   /** Commands that could change a host. */
   const changesOf = async ({ client }: Console, operationId: string) => {
     const entries = await client.audit.list({ limit: 20 });
@@ -56,7 +56,17 @@ describe.skipIf(process.platform !== 'linux')('the operation lock of a cluster',
     return commands.map(({ command }) => command).filter((command) => !/^(read the lock|take|release)/.test(command));
   };
 
+  it('is not needed by a console without the key that writes through SSH', async () => {
+    await snapshotWhere(second.client, ({ clusters }) => clusters[0]?.health.level === 'ok');
+    const asked = { clusterId, key: 'through-ssh', why: null };
+    await second.client.kv.put({ ...asked, value: btoa('written'), seenRevision: 0 });
+    const read = await first.client.kv.get({ ...asked, asKnownBy: null, revision: null, valueBytesUpTo: 100 });
+    expect(read.found?.value).toBe(btoa('written'));
+  });
+
   it('goes to one of two that begin at once, and the other changes nothing', async () => {
+    const { sealed } = await first.client.clusters.exportKeys({ clusterId, passphrase });
+    await second.client.clusters.importKeys({ sealed, passphrase });
     const before = records();
     const both = await Promise.all([first, second].map(async (one) => ({ one, operation: await restart(one) })));
     const won = both.filter(({ operation }) => operation.state === 'succeeded');
@@ -75,48 +85,15 @@ describe.skipIf(process.platform !== 'linux')('the operation lock of a cluster',
     for (const one of [first, second]) await adoptAt(one);
   });
 
-  it('is held against others by an engine that was killed, and not against itself', async () => {
+  it('stays on the hosts when its owner is killed', async () => {
     await consoles.close(first.stateDir);
     await killAtStep({ stateDir: first.stateDir, resources, work: ['restart', 'orders'] }, 'Restart node');
     const owners = locks().map((text) => ownerIn(text ?? ''));
     expect(owners).toEqual(owners.map(() => expect.objectContaining({ title: 'Restart orders' })));
-    first = await consoles.again(first, resources, { lockSeconds });
     expect((await adoptAt(second)).lastOperation).toMatchObject({ title: 'Restart orders', result: 'inProgress' });
-    const operation = await restart(first);
-    expect(operation).toMatchObject({ state: 'succeeded' });
-    expect(lockStep(operation)?.detail).toBe('on 3 of 3 hosts');
-    expect(locks()).toEqual([null, null, null]);
-  });
-
-  it('is taken over from a dead owner once it has expired, and that is said', async () => {
-    await consoles.close(first.stateDir);
-    await killAtStep({ stateDir: first.stateDir, resources, work: ['restart', 'orders'] }, 'Restart node');
-    await adoptAt(second);
-    const early = await restart(second);
-    expect(early.failure).toMatchObject({ kind: 'lockedByOther', host: 'b-1' });
-    expect(early.failure?.message).toMatch(/expires in \d+ s unless it is renewed/);
-    expect(await changesOf(second, early.operationId)).toEqual([]);
-    const [{ nodeId } = { nodeId: '' }] = (await second.client.fleet.get()).clusters[0]?.nodes ?? [];
-    const { operationId } = await second.client.actions.run({ kind: 'nodeKill', clusterId, nodeId });
-    const killed = await ended(second.client, operationId);
-    expect(killed).toMatchObject({ state: 'failed', steps: [], failure: { kind: 'lockedByOther' } });
-    let operation = early;
-    const isTried = async () => {
-      operation = await restart(second);
-      return operation.failure?.kind !== 'lockedByOther';
-    };
-    await until('the dead owner keeps nobody out', isTried, 60_000);
-    expect(operation).toMatchObject({ state: 'succeeded' });
-    // The locks expire host by host: a try that came between took the first ones, and gave them back when it was refused.
-    expect(lockStep(operation)?.detail).toMatch(
-      /taken over on b-\d from .* \("Restart orders"\), whose lock had expired/,
-    );
   });
 
   it('is lost by an owner that slept, which then stops and says so', async () => {
-    first = await consoles.again(first, resources, { lockSeconds });
-    await adoptAt(first);
-    await consoles.close(first.stateDir);
     const asleep = await pauseAtStep({ stateDir: first.stateDir, resources, work: ['restart', 'orders'] }, 'Catch up');
     const takeOver = async () => {
       await adoptAt(second);
@@ -128,5 +105,11 @@ describe.skipIf(process.platform !== 'linux')('the operation lock of a cluster',
     expect(said).toContain('another one took it');
     expect(new Set(records()).size).toBe(1);
     expect(locks()).toEqual([null, null, null]);
+  });
+
+  it('leaves nothing when the second console destroys the cluster', async () => {
+    const destroy = { kind: 'clusterDestroy', clusterId, confirmName: 'orders' } as const;
+    await succeeded(second.client, (await second.client.actions.run(destroy)).operationId);
+    for (const { home } of consoles.lab.hosts) expect(readdirSync(home)).not.toContain('.synod');
   });
 });

@@ -1,4 +1,4 @@
-/** From nothing to a quorum and back to nothing, on real SSH hosts of this computer with the real runtime. */
+/** From nothing to a quorum and back to nothing, on real SSH hosts of this computer. `provision-killed.test.ts` ships the real runtime. */
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -16,6 +16,7 @@ import {
   snapshotWhere,
   startEngine,
   succeeded,
+  withSmallRuntime,
 } from './engine-under-test.ts';
 
 describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts', { timeout: 120_000 }, () => {
@@ -25,7 +26,8 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
   let clusterId = '';
 
   beforeAll(async () => {
-    resources = await buildResources(join(stateDir, 'dist'));
+    const dist = join(stateDir, 'dist');
+    resources = withSmallRuntime(await buildResources(dist), dist);
     under = await startEngine(stateDir, resources, slowTimeouts);
   });
   afterAll(async () => {
@@ -83,7 +85,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
       new RegExp(`Another engine \\(process ${process.pid}\\)`),
     );
     await under.engine.close();
-    under = await startEngine(stateDir, resources);
+    under = await startEngine(stateDir, resources, slowTimeouts);
     const after = await snapshotWhere(under.client, (one) => one.clusters[0]?.health.level === 'ok' && isSeen(one));
     const pids = (fleet: FleetSnapshot) => fleet.clusters[0]?.nodes.map((node) => node.sample?.pid);
     expect(pids(after)).toEqual(pids(before));
@@ -106,22 +108,6 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
       (one) => one.clusters[0]?.health.level === 'ok' && pidOf(one) !== pidOf(fleet),
     );
     expect(after.clusters[0]?.nodes[1]?.service?.pid).toBe(fleet.clusters[0]?.nodes[1]?.service?.pid);
-  });
-
-  it('goes over to another release node by node, when that is what is at hand', async () => {
-    const before = await under.client.fleet.get();
-    await under.engine.close();
-    resources = { ...resources, nodeBundleVersion: `${resources.nodeBundleVersion}-next` };
-    under = await startEngine(stateDir, resources);
-    const operation = await succeeded(under.client, (await under.client.clusters.resume({ clusterId })).operationId);
-    const starts = operation.steps.filter((step) => step.step === 'Start node');
-    const times = starts
-      .map((step) => [step.startedAtUnixMs ?? 0, step.endedAtUnixMs ?? 0] as const)
-      .toSorted(([a], [b]) => a - b);
-    expect(times.flat()).toEqual(times.flat().toSorted((a, b) => a - b));
-    const pids = (fleet: FleetSnapshot) => fleet.clusters[0]?.nodes.map((node) => node.service?.pid) ?? [];
-    const after = await snapshotWhere(under.client, (one) => one.clusters[0]?.health.level === 'ok');
-    for (const pid of pids(before)) expect(pids(after)).not.toContain(pid);
   });
 
   it('says what is left where hosts are down, and goes on with it when they are back', async () => {

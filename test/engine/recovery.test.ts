@@ -1,6 +1,7 @@
 /**
  * A cluster of an earlier release loses two hosts of three. It is recovered, with interruptions, and its former members
  * come back. Later it loses its majority again. The judge is a client that keeps its endpoints and files throughout.
+ * Its other branches are in test/simulation/fleet/stories/recovery.ts.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -250,35 +251,5 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
     expect(await exitCodeOf(runByHand(resources.nodeBundlePath, place.config))).toBe(nodeExitCodes.superseded);
     expect(readFileSync(join(place.dataDir, 'superseded'), 'utf8')).toContain(`${clusterId}/3/`);
     expect(await exitCodeOf(runByHand(resources.nodeBundlePath, place.config))).toBe(nodeExitCodes.superseded);
-  });
-
-  it('falls back on a former member if the recovered node is lost too, but only if that loss is accepted', async () => {
-    await under.engine.close();
-    await addresses.cutPower('host-1');
-    under = await startEngine(stateDir, resources);
-    const { preview, operationId } = await beginRecovery(under.client, { clusterId, name });
-    expect([preview.losesAll, preview.account?.generation]).toEqual([true, 1]);
-    expect((await ended(under.client, operationId)).failure?.kind).toBe('lossNotAccepted');
-    const third = clients.nodes[2] as DemoNode;
-    const order = { clusterId, survivors: [third.nodeId], confirmName: name, acceptLoss: true, why: null };
-    await succeeded(under.client, (await under.client.recoveries.run(order)).operationId);
-    const { header } = await until('a write', () => third.client.put('third', 'recovery'));
-    expect(header?.revision).toBeGreaterThan(3_000_000_000n);
-    expect(await third.client.get('beside')).not.toBeNull();
-  });
-
-  it('keeps what an interrupted recovery has read from a disk that is lost since', async () => {
-    await under.engine.close();
-    await addresses.cutPower('host-3');
-    rmSync(join(placeOf(3, (clients.nodes[2] as DemoNode).nodeId).dataDir, 'superblock'));
-    await answerAgain('host-3');
-    await killAtStep({ stateDir, resources, work: ['recover', name] }, 'Start node');
-    await addresses.cutPower('host-3');
-    await answerAgain('host-1');
-    under = await startEngine(stateDir, resources);
-    const { preview, operationId } = await beginRecovery(under.client, { clusterId, name });
-    expect([preview.losesAll, preview.account?.generation]).toEqual([false, 5]);
-    await succeeded(under.client, operationId);
-    expect(await until('a read', () => survivor.client.get('third'))).not.toBeNull();
   });
 });

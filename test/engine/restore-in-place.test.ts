@@ -1,5 +1,7 @@
-/** One cluster is restored in place again and again, while it is sick or its console is killed. Its clients never get new files. */
-import { spawnSync } from 'node:child_process';
+/**
+ * A cluster is restored in place while its console is killed, and while it is sick. Its clients never get new files.
+ * Its other branches are in test/simulation/fleet/stories/restore.ts.
+ */
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -21,8 +23,6 @@ import {
 } from './engine-under-test.ts';
 import { killAtStep } from './kill-engine.ts';
 import { LabAddresses } from './lab-addresses.ts';
-import { nodeExitCodes } from '../../cluster-node/contract/exit-codes.ts';
-import { beginRecovery } from './recovery.ts';
 
 const BACKED_UP = { 'k/changed': 'old', 'k/deleted': 'old', 'k/same': 'old' };
 
@@ -38,7 +38,6 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
   /** One for each node, with the files from before the first restore. */
   let clients: [EtcdClient, ...EtcdClient[]];
   let nodeDirs: string[] = [];
-  let third: { address: string; port: number };
   /** Granted before the backup, with the key `held`. */
   let lease = 0n;
 
@@ -49,9 +48,6 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
     const { client } = under;
     await succeeded(client, (await client.lab.up({ hosts: 3 })).operationId);
     const { hosts } = await client.fleet.get();
-    // This process serves SSH for the third host, so that it can lose its power alone.
-    third = await addresses.answersAt('host-3', hosts[2]?.address ?? '');
-    await client.hosts.change({ hostId: hosts[2]?.hostId ?? '', ...third });
     const request = { name: 'orders', hostIds: hosts.map(({ hostId }) => hostId), peerPort: null, clientPort: null };
     clusterId = (await succeeded(client, (await client.clusters.create(request)).operationId)).clusterId ?? '';
     const { endpoints, tls: files } = await client.clusters.access({ clusterId });
@@ -70,7 +66,6 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
   afterAll(async () => {
     for (const client of clients) client.close();
     await under.engine.close();
-    addresses.close();
     await cleanUp(stateDir);
   });
 
@@ -84,8 +79,8 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
     const pairs = kvs.map(({ key, value }) => [Buffer.from(key).toString(), Buffer.from(value).toString()] as const);
     return { keys: Object.fromEntries(pairs), revision: Number(header?.revision) };
   };
-  const expectServed = async (keys: object, { above, at = clients }: { above: number; at?: EtcdClient[] }) => {
-    for (const client of at) {
+  const expectServed = async (keys: object, { above }: { above: number }) => {
+    for (const client of clients) {
       const found = await keysAt(client);
       expect(found.keys).toEqual(keys);
       expect(found.revision).toBeGreaterThan(above);
@@ -99,13 +94,9 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
   const begin = (source: RestoreSource, confirmName = 'orders') =>
     under.client.restores.run({ clusterId, source, confirmName, why: null });
   const restore = async (source: RestoreSource) => succeeded(under.client, (await begin(source)).operationId);
-  const apply = async () =>
-    succeeded(under.client, (await under.client.clusters.apply({ name: 'orders', plan: null, why: null })).operationId);
-  const abandon = async () =>
-    succeeded(under.client, (await under.client.actions.run({ kind: 'abandon', clusterId })).operationId);
-  const killedAt = async (step: string, file = path) => {
+  const killedAt = async (step: string) => {
     await under.engine.close();
-    await killAtStep({ stateDir, resources, work: ['restoreInPlace', 'orders', file] }, step);
+    await killAtStep({ stateDir, resources, work: ['restoreInPlace', 'orders', path] }, step);
     under = await startEngine(stateDir, resources);
   };
   const MISTAKEN = { 'k/added': 'new', 'k/added too': 'new', 'k/changed': 'new', 'k/same': 'old' };
@@ -122,38 +113,7 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
     await expect(begin(before)).rejects.toMatchObject({ data: { kind: 'nothingSetAside' } });
   });
 
-  it('lets no node start on the data that it has superseded, and refuses other commands', async () => {
-    await killedAt('Begin the generation');
-    const config = join(nodeDirs[0] ?? '', 'config.json');
-    const { status } = spawnSync(process.execPath, [resources.nodeBundlePath, 'run', '--config', config], {
-      timeout: 60_000,
-    });
-    expect(status).toBe(nodeExitCodes.superseded);
-    const { clusters, actions, fleet } = under.client;
-    const remedies = [{ kind: 'continueChange', command: { kind: 'restore', file: path } }, { kind: 'abandonChange' }];
-    const nodeId = (await fleet.get()).clusters[0]?.nodes[0]?.nodeId ?? '';
-    for (const other of [
-      () => clusters.rotateCertificates({ clusterId, authority: false, hold: false, why: null }),
-      () => clusters.restart({ clusterId, why: null }),
-      () => actions.run({ kind: 'nodeStart', clusterId, nodeId }),
-      () => begin(before),
-      apply,
-    ])
-      await expect(other()).rejects.toMatchObject({ data: { remedies } });
-    await abandon();
-    await expectServed(MISTAKEN, { above: 1 });
-    expect(await clients[0].renewLease(lease)).toBe(true);
-  });
-
-  it('puts the data back when it is abandoned after the data was set aside', async () => {
-    await killedAt('Start node');
-    await abandon();
-    await expectServed(MISTAKEN, { above: 1 });
-    expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
-    expect(await under.client.restores.setAside({ clusterId })).toMatchObject({ generations: [] });
-  });
-
-  it('ends like one run when it is killed and run again, and so does going back', async () => {
+  it('ends like one run when it is killed and run again', async () => {
     const seen = await put('k/same', 'old');
     await killedAt('Verify');
     await put('k/meanwhile', 'new');
@@ -171,12 +131,6 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
     expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0 });
     expect(readdirSync(join(stateDir, 'clusters', clusterId)).filter((name) => name.startsWith('seed'))).toEqual([]);
     await expectLeaseLeftToExpire();
-    const later = await put('k/later', 'new');
-    await killedAt('Verify', '');
-    await put('k/same', 'old');
-    await restore(before);
-    await expectServed(MISTAKEN, { above: later });
-    await expectLeaseLeftToExpire();
   });
 
   it('restores nodes that cannot start', async () => {
@@ -184,7 +138,7 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
     await addresses.cutPower('host-1');
     await addresses.cutPower('host-2');
     await addresses.cutPower('host-3');
-    await addresses.answersAt('host-3', third.address, third);
+
     rmSync(join(nodeDirs[0] ?? '', 'data/superblock'));
     writeFileSync(join(nodeDirs[1] ?? '', 'config.json'), '{"damaged');
     await under.engine.close();
@@ -192,36 +146,6 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
     const { steps } = await restore(backup);
     await expectServed(BACKED_UP, { above: seen });
     expect(steps.map(({ detail }) => detail)).toContainEqual(expect.stringContaining('in a snapshot of node-'));
-  });
-
-  it('goes on without a host that is away, whose node follows with the next apply', async () => {
-    const seen = await put('k/later', 'new');
-    await addresses.cutPower('host-3');
-    const { outcome, remedies } = await restore(backup);
-    expect(outcome).toContain('host-3 did not answer');
-    expect(remedies).toContainEqual({ kind: 'applyPlan', cluster: 'orders' });
-    await expectServed(BACKED_UP, { above: seen, at: clients.slice(0, 2) });
-    const since = await put('k/since', 'new');
-    await addresses.answersAt('host-3', third.address, third);
-    await until('the apply', async () => {
-      const { operationId } = await under.client.clusters.apply({ name: 'orders', plan: null, why: null });
-      return (await ended(under.client, operationId)).state === 'succeeded';
-    });
-    await expectServed({ ...BACKED_UP, 'k/since': 'new' }, { above: since - 1 });
-  });
-
-  it('keeps leases through a recovery that loses nothing, and does not revive those from before the restore', async () => {
-    const since = await clients[0].grantLease(3600);
-    for (const host of ['host-1', 'host-2', 'host-3']) await addresses.cutPower(host);
-    await addresses.answersAt('host-3', third.address, third);
-    await until('an account without loss', async () => {
-      const { account, nodes } = await under.client.recoveries.preview({ clusterId });
-      return account?.isComplete && nodes.every(({ survives }) => survives);
-    });
-    await succeeded(under.client, (await beginRecovery(under.client, { clusterId, name: 'orders' })).operationId);
-    await expectServed({ ...BACKED_UP, 'k/since': 'new' }, { above: 1 });
-    expect(await clients[0].renewLease(since)).toBe(true);
-    await expectLeaseLeftToExpire();
   });
 
   it('deletes what was set aside, and nothing else', async () => {

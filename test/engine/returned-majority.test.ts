@@ -1,4 +1,7 @@
-/** Two hosts of three are lost, and come back at each stage of a recovery. The judge is a client of each node. */
+/**
+ * Two hosts of three are lost, and come back late in a recovery and after it. The judge is a client of each node.
+ * The earlier stages are in test/simulation/fleet/stories/recovery.ts.
+ */
 import { spawn } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +25,7 @@ import {
   succeeded,
   withSmallRuntime,
 } from './engine-under-test.ts';
-import { killAtStep, pauseAtStep } from './kill-engine.ts';
+import { killAtStep } from './kill-engine.ts';
 import { LabAddresses } from './lab-addresses.ts';
 import { beginRecovery } from './recovery.ts';
 
@@ -90,45 +93,6 @@ describe.skipIf(process.platform !== 'linux')('a majority that returns', { timeo
   const expectAt = (client: EtcdClient, key: string) => until(`${key} to be there`, () => client.get(key));
   const abandon = async () =>
     ended(under.client, (await under.client.actions.run({ kind: 'abandon', clusterId })).operationId);
-
-  it('stays when it is created again after a destruction that has deleted nothing', async () => {
-    addresses.close();
-    await clusterWhere(({ nodes }) => nodes.every(({ sample }) => sample === null));
-    const { operationId } = await under.client.actions.run({ kind: 'clusterDestroy', clusterId, confirmName: name });
-    expect((await ended(under.client, operationId)).state).toBe('failed');
-    await answerAgain([...logins.keys()]);
-    await put(first, 'after the destruction');
-    const remedies = [{ kind: 'destroyCluster' }, { kind: 'abandonChange' }];
-    await expect(under.client.clusters.apply({ name, plan: null, why: null })).rejects.toMatchObject({
-      data: { kind: 'unfinishedChange', remedies },
-    });
-    expect((await abandon()).state).toBe('succeeded');
-    await clusterWhere(({ health, unfinished }) => health.level === 'ok' && unfinished.length === 0);
-    await expectAt(second, 'after the destruction');
-  });
-
-  it('ends a recovery that has read the disks, and the survivor starts again', async () => {
-    await loseMajority();
-    const recovery = await pauseAtStep({ stateDir, resources, work: ['recover', name] }, 'Read the disks again');
-    startNodes();
-    await put(second, 'before the generation');
-    expect(await recovery.wake()).toMatch(/^ended failed .*consentOutdated.*node-2 serves clients/);
-    await expectAt(first, 'before the generation');
-    await answerAgain(LOST);
-    under = await startEngine(stateDir, resources);
-    await clusterWhere(({ health, unfinished }) => health.level === 'ok' && unfinished.length === 0);
-  });
-
-  it('takes back a recovery that has set the data aside, before the survivor starts', async () => {
-    await loseMajority();
-    const recovery = await pauseAtStep({ stateDir, resources, work: ['recover', name] }, 'Runtime');
-    await answerAgain(LOST);
-    expect(await recovery.wake()).toMatch(/^ended failed .*consentOutdated.*host-2 answers again.*is abandoned/);
-    startNodes();
-    await put(second, 'after the generation');
-    await expectAt(first, 'after the generation');
-    under = await startEngine(stateDir, resources);
-  });
 
   it('goes on serving beside an interrupted recovery, which can only be abandoned then', async () => {
     await loseMajority();

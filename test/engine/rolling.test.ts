@@ -1,6 +1,7 @@
 /**
- * A cluster that serves is restarted, configured, upgraded, and refuses an upgrade that does not come up, while clients write: every
+ * A cluster that serves is restarted, upgraded, and refuses an upgrade that does not come up, while clients write: every
  * acknowledged write is there afterwards, and never is there a second without one.
+ * Its other branches are in test/simulation/fleet/stories/rolling.ts.
  */
 import { createHash } from 'node:crypto';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -12,7 +13,7 @@ import type { EngineResources } from '../../electron/engine/engine.ts';
 import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
 import { readLabState } from '../../electron/engine/lab/lab-state.ts';
 import { slowTimeouts } from '../fixtures/light.ts';
-import { expectQuick, expectShortGap } from '../fixtures/measured.ts';
+import { expectShortGap } from '../fixtures/measured.ts';
 import { until } from '../fixtures/until.ts';
 import {
   buildResources,
@@ -20,7 +21,6 @@ import {
   type EngineUnderTest,
   ended,
   makeStateDir,
-  snapshotWhere,
   startEngine,
   succeeded,
   withSmallRuntime,
@@ -75,58 +75,7 @@ describe.skipIf(process.platform !== 'linux')('changing a cluster that serves', 
     return clusters[0]?.nodes.find((node) => node.condition === 'leader')?.hostId;
   };
 
-  it('restarts the leader last, after it has handed over', async () => {
-    const led = await until('a leader is seen', leader);
-    const operation = await succeeded(
-      under.client,
-      (await under.client.clusters.restart({ clusterId, why: 'a test' })).operationId,
-    );
-    const turns = turnsOf(operation.steps);
-    expect(turns).toHaveLength(3);
-    expect(turns.at(-1)).toBe(led);
-    expect(operation.steps.find((step) => step.step === 'Hand over')?.state).toBe('succeeded');
-    const [entry] = await under.client.audit.list({ limit: 1 });
-    expect(entry).toMatchObject({ kind: 'clusterRestart', why: 'a test' });
-  });
-
-  it('stops between two nodes when asked, and restarts all the next time', async () => {
-    const { clusters, operations } = under.client;
-    const { operationId } = await clusters.restart({ clusterId, why: null });
-    for await (const { steps } of await operations.watch({ operationId })) if (turnsOf(steps).length > 0) break;
-    const askedAtMs = performance.now();
-    const stopped = await operations.stop({ operationId });
-    expectQuick('stop of a rolling restart', performance.now() - askedAtMs, { limitMs: 10_000 });
-    expect(stopped).toMatchObject({ state: 'unknown', failure: { kind: 'aborted' } });
-    expect(turnsOf(stopped.steps).length).toBeLessThan(3);
-    await succeeded(under.client, (await clusters.restart({ clusterId, why: null })).operationId);
-  });
-
-  it('stops only one of two nodes that were each shown as one to spare, and moves none by an old preview', async () => {
-    const { actions, clusters, fleet } = under.client;
-    const { nodes = [] } =
-      (await snapshotWhere(under.client, ({ clusters: [one] }) => one?.health.level === 'ok')).clusters[0] ?? {};
-    const followers = nodes.filter(({ condition }) => condition === 'follower').map(({ nodeId }) => nodeId);
-    const shown = await Promise.all(
-      followers.map(async (nodeId) => {
-        const stop = { kind: 'nodeStop', clusterId, nodeId } as const;
-        const change = { kind: 'move', clusterId, nodeId, dataFolder: join(stateDir, 'other-disk') } as const;
-        const [ofStop, ofMove] = await Promise.all([actions.preview(stop), clusters.previewMembers(change)]);
-        return { stop: { ...stop, consent: ofStop.consent }, move: { change, consent: ofMove.consent } };
-      }),
-    );
-    const begun = await Promise.all(shown.map(({ stop }) => actions.run(stop)));
-    const ends = await Promise.all(begun.map(({ operationId }) => ended(under.client, operationId)));
-    expect(new Set(ends.map(({ failure }) => failure?.kind))).toEqual(new Set([undefined, 'consentOutdated']));
-    const spared = ends.findIndex(({ state }) => state === 'failed');
-    const move = { ...shown[spared]!.move, confirmName: null, acceptOutage: true, why: null };
-    await expect(clusters.changeMembers(move)).rejects.toThrow(/node-\d no longer serves. Writes would stop/);
-    expect((await fleet.get()).clusters[0]?.maintenance).toBeUndefined();
-    const start = { kind: 'nodeStart', clusterId, nodeId: followers[1 - spared] ?? '' } as const;
-    await succeeded(under.client, (await actions.run(start)).operationId);
-    await snapshotWhere(under.client, ({ clusters: [one] }) => one?.health.level === 'ok');
-  });
-
-  it('names the fault that cuts a node off, and restarts all once that is healed', async () => {
+  it('names the fault that cuts a node off, and once that is healed restarts all, the leader last', async () => {
     const { clusters } = await under.client.fleet.get();
     const slots = clusters[0]?.nodes.map(({ memberSlot }) => memberSlot) ?? [];
     const isolated = clusters[0]?.nodes.find(({ condition }) => condition === 'follower')?.memberSlot ?? 0;
@@ -146,17 +95,17 @@ describe.skipIf(process.platform !== 'linux')('changing a cluster that serves', 
     expect(refused).toMatchObject({ state: 'failed', failure: named });
     expect(printed(refused.failure)).toContain('synod fault heal');
     await run({ kind: 'healAll', clusterId });
-    expect(await restart()).toMatchObject({ state: 'succeeded' });
-  });
-
-  it('plans a change of the timeouts as diffs, and applies it one node after the other', async () => {
-    await under.client.clusters.configure({ clusterId, heartbeatMs: 60, electionTimeoutMs: 400 });
-    const plan = await under.client.clusters.plan({ clusterId });
-    expect(plan.changes).toBeGreaterThan(0);
-    expect(JSON.stringify(plan.hosts)).toContain('electionTimeoutMs');
-    const { operationId } = await under.client.clusters.apply({ name: plan.name, plan: plan.hash, why: null });
-    expect(turnsOf((await succeeded(under.client, operationId)).steps)).toHaveLength(3);
-    expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0 });
+    const led = await until('a leader is seen', leader);
+    const operation = await succeeded(
+      under.client,
+      (await under.client.clusters.restart({ clusterId, why: 'a test' })).operationId,
+    );
+    const turns = turnsOf(operation.steps);
+    expect(turns).toHaveLength(3);
+    expect(turns.at(-1)).toBe(led);
+    expect(operation.steps.find((step) => step.step === 'Hand over')?.state).toBe('succeeded');
+    const [entry] = await under.client.audit.list({ limit: 1 });
+    expect(entry).toMatchObject({ kind: 'clusterRestart', why: 'a test' });
   });
 
   const asVersion = async (other: EngineResources) => {
@@ -167,16 +116,12 @@ describe.skipIf(process.platform !== 'linux')('changing a cluster that serves', 
     return ended(under.client, operationId);
   };
 
-  it('upgrades one node after the other', async () => {
+  it('upgrades one node after the other, although the programs were deleted without which no host can be asked', async () => {
+    const { hosts } = (await readLabState(labRootFor(stateDir))) ?? { hosts: [] };
+    for (const { home } of hosts) rmSync(join(home, '.synod/releases'), { recursive: true });
     const operation = await asVersion(anotherVersion(resources, dist, '// another version'));
     expect(operation).toMatchObject({ state: 'succeeded' });
     expect(turnsOf(operation.steps)).toHaveLength(3);
-  });
-
-  it('puts programs there again that were deleted, without which no host can be asked', async () => {
-    const { hosts } = (await readLabState(labRootFor(stateDir))) ?? { hosts: [] };
-    for (const { home } of hosts) rmSync(join(home, '.synod/releases'), { recursive: true });
-    expect(await asVersion(resources)).toMatchObject({ state: 'succeeded' });
   });
 
   it('goes back from a version that does not come up, after the first node, and no node stays on it', async () => {

@@ -2,6 +2,7 @@
  * The certificates of a cluster are replaced while clients write, also its authority's, and by an engine that is killed on the way:
  * every acknowledged write is there afterwards, never is there a second without one, and all that clients saw is one history. Then they
  * are replaced on bad days: expired, without a quorum, with hosts down, and from a computer whose clock is wrong.
+ * Its other branches are in test/simulation/fleet/stories/rotation.ts.
  */
 import { X509Certificate } from 'node:crypto';
 import { existsSync, globSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -144,7 +145,7 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     expect(await under.client.audit.list({ limit: 1 })).toMatchObject([{ kind: 'certificatesRotate', why: 'a test' }]);
   });
 
-  it('replaces the authority in phases, holds until clients have their files, and refuses the old ones at the end', async () => {
+  it('replaces the authority in phases, through lost hosts, a pause and a kill, and refuses the old files at the end', async () => {
     const [old, before] = [await filesNow(), await pids()];
     const { failure } = await ended(under.client, await rotate({ hold: true }));
     expect(failure).toMatchObject({ kind: 'refused', message: expect.stringContaining('no point to pause at') });
@@ -163,43 +164,29 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     const plan = await under.client.clusters.plan({ clusterId });
     expect(plan).toMatchObject({ changes: 0, warnings: [expect.stringContaining('is not finished')] });
     expect(printed(plan)).toContain('synod cluster rotate-certificates');
+
+    const moved = await filesNow();
+    const lost = await withTwoHostsUnwritable(async () => ended(under.client, await rotate({ finish: true })));
+    expect(lost.failure?.message).toContain('Only 1 of 3 nodes have certificates of the new CA');
+    expect((await onHosts('tls/ca.pem')).map((text) => text.match(/BEGIN/g)?.length)).toEqual([2, 2, 2]);
+    expect(await admitted(await filesNow())).toEqual(ALL);
+
     await underLoad(async () => {
-      await succeeded(under.client, await rotate({ authority: true }));
+      await under.engine.close();
+      await killAtStep({ stateDir, resources, work: ['rotate', name] }, 'New certificates: Load');
+      under = await startEngine(stateDir, resources);
+      await succeeded(under.client, await rotate({ authority: false }));
     });
+    expect(existsSync(join(keysDir(), 'next'))).toBe(false);
+    expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, warnings: [] });
     const now = await filesNow();
+    expect(serialOf(now.cert)).toBe(serialOf(moved.cert));
     expect(now.ca.match(/BEGIN/g)).toHaveLength(1);
     expect(serialOf(now.ca)).not.toBe(serialOf(old.ca));
     expect(await admitted({ ...now, cert: old.cert, key: old.key })).toEqual(NONE);
     expect(await admitted(old)).toEqual(NONE);
     expect(await onHosts('tls/ca.pem')).toEqual([now.ca, now.ca, now.ca]);
     expect(await pids()).toEqual(before);
-  });
-
-  it('keeps both authorities if most hosts are lost between two stages', async () => {
-    await succeeded(under.client, await rotate({ authority: true, hold: true }));
-    const few = await withTwoHostsUnwritable(async () => ended(under.client, await rotate({ finish: true })));
-    expect(few.failure?.message).toContain('Only 1 of 3 nodes have certificates of the new CA');
-    expect((await onHosts('tls/ca.pem')).map((text) => text.match(/BEGIN/g)?.length)).toEqual([2, 2, 2]);
-    expect(await admitted(await filesNow())).toEqual(ALL);
-    await succeeded(under.client, await rotate({ finish: true }));
-  });
-
-  it('goes on where an engine was killed', async () => {
-    const held = await succeeded(under.client, await rotate({ authority: true, hold: true }));
-    expect(held.outcome).toContain('Give clients');
-    const old = await filesNow();
-    await underLoad(async () => {
-      await under.engine.close();
-      const killed = { stateDir, resources, work: ['rotate', name] };
-      await killAtStep(killed, 'New certificates: Load');
-      under = await startEngine(stateDir, resources);
-      await succeeded(under.client, await rotate({ authority: false }));
-    });
-    expect(existsSync(join(keysDir(), 'next'))).toBe(false);
-    const now = await filesNow();
-    expect(serialOf(now.cert)).toBe(serialOf(old.cert));
-    expect(now.ca.match(/BEGIN/g)).toHaveLength(1);
-    expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, warnings: [] });
   });
 
   it('changes nothing if the clocks would make new certificates useless', async () => {
@@ -212,33 +199,6 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     expect(existsSync(join(keysDir(), 'rotation.json'))).toBe(false);
     await under.engine.close();
     under = await startEngine(stateDir, resources);
-  });
-
-  it('does not cut off a working node whose host does not answer', async () => {
-    await whole();
-    addresses.close((host) => host === 'host-3');
-    const { failure } = await ended(under.client, await rotate({ authority: true }));
-    expect(failure?.message).toContain('node-3 works with the others');
-    await powerOn('host-3');
-    const renewal = await ended(under.client, await rotate({}));
-    expect(renewal.failure).toMatchObject({ kind: 'unfinishedChange', remedies: [{ kind: 'continueAuthority' }, {}] });
-    await succeeded(under.client, await rotate({ authority: true }));
-    expect(await admitted(await filesNow())).toEqual(ALL);
-  });
-
-  it('gives up a new authority that a host holds up, and the clients go on with their old files', async () => {
-    await whole();
-    const old = await filesNow();
-    addresses.close((host) => host === 'host-3');
-    const { failure } = await ended(under.client, await rotate({ authority: true }));
-    expect(failure?.message).toMatch(/node-3 works with the others.*stopped in "New certificates"/s);
-    const moved = await filesNow();
-    await succeeded(under.client, (await under.client.actions.run({ kind: 'abandon', clusterId })).operationId);
-    await powerOn('host-3');
-    await succeeded(under.client, (await under.client.clusters.apply({ name, plan: null, why: null })).operationId);
-    const admissions = await Promise.all([old, await filesNow(), moved].map(admitted));
-    expect(admissions).toEqual([ALL, ALL, NONE]);
-    expect((await view()).unfinished).toEqual([]);
   });
 
   it('renews expired ones with two hosts of three down, and those of each host that returns', async () => {
@@ -260,19 +220,6 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     await powerOn('host-3');
     await succeeded(under.client, (await under.client.clusters.apply({ name, plan: null, why: null })).operationId);
     expect([await filesNow(), await admitted(files), (await view()).unfinished]).toEqual([files, ALL, []]);
-  });
-
-  it('brings clients back before a new authority pauses, and during the pause without ending it', async () => {
-    const files = await filesNow();
-    await expire('nodes');
-    await succeeded(under.client, await rotate({ authority: true, hold: true }));
-    expect([await admitted(files), (await view()).keys?.replacement]).toEqual([ALL, 'paused']);
-    await expire('nodes');
-    expect((await view()).health.remedies).toContainEqual({ kind: 'replaceAuthority', cluster: name });
-    await succeeded(under.client, await rotate({ authority: true, hold: true }));
-    expect([await admitted(files), await admitted(await filesNow())]).toEqual([ALL, ALL]);
-    await succeeded(under.client, await rotate({ finish: true }));
-    expect([await admitted(await filesNow()), (await view()).keys?.replacement]).toEqual([ALL, null]);
   });
 
   it('replaces an authority that has expired, without being asked to', async () => {
