@@ -1,6 +1,7 @@
 import { describe, expect } from 'vitest';
 import type { MembersChange } from '../../../../electron/contract/members.ts';
 import { printed } from '../../../engine/printed.ts';
+import { until } from '../../../fixtures/until.ts';
 import type { Desk } from './desk.ts';
 import type { Stage } from './stage.ts';
 import { expectNothingToApply, story } from './story.ts';
@@ -8,7 +9,7 @@ import { expectNothingToApply, story } from './story.ts';
 const usual = { peerPort: null, clientPort: null, dataFolder: null };
 const add = (ann: Desk, host: number) =>
   ({ kind: 'add', clusterId: ann.clusterId, hostId: ann.hostId(host), ...usual }) as const;
-const remove = ({ clusterId }: Desk, nodeId = '') => ({ kind: 'remove', clusterId, nodeId }) as const;
+const remove = ({ clusterId }: Desk, nodeId: string) => ({ kind: 'remove', clusterId, nodeId }) as const;
 const refusals = async (ann: Desk, change: MembersChange) => (await ann.calls.clusters.previewMembers(change)).refusals;
 const nodesOn = (stage: Stage, host: number) => stage.host(host).files.list(stage.place.nodesDir);
 
@@ -21,10 +22,10 @@ describe('the members of a cluster', () => {
       expect(quorum.voters).toBe(5);
       await expectNothingToApply(ann);
       for (const role of ['leader', 'follower']) {
-        const node = (await ann.view(({ quorum }) => quorum.working === quorum.voters)).nodes.find(
-          ({ condition }) => condition === role,
+        const node = await until(`a ${role}`, async () =>
+          (await ann.view()).nodes.find(({ condition }) => condition === role),
         );
-        await ann.done(ann.changeMembers(remove(ann, node?.nodeId), node?.name));
+        await ann.done(ann.changeMembers(remove(ann, node.nodeId), node.name));
       }
     });
     expect(await ann.view()).toMatchObject({
