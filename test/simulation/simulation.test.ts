@@ -1,9 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { EventHeap } from '../../cluster-node/simulator/event-heap.ts';
-import { CONTROLS, type ControlName } from './controls.ts';
-import { minimise } from './minimise.ts';
-import { SeedRunner } from './seeds.ts';
-import { faultsOf, type Outcome, simulate } from './simulation.ts';
+import type { ControlName } from './controls.ts';
+import { natively } from './natively.ts';
+import type { Outcome } from './simulation.ts';
+
+const { CONTROLS } = natively<typeof import('./controls.ts')>('./controls.ts');
+const { minimise } = natively<typeof import('./minimise.ts')>('./minimise.ts');
+const { SeedRunner } = natively<typeof import('./seeds.ts')>('./seeds.ts');
+const { faultsOf, simulate } = natively<typeof import('./simulation.ts')>('./simulation.ts');
 
 const SEEDS = 80;
 /** Some seeds from here on have disks that lose data while members change. */
@@ -24,14 +28,24 @@ const RARE: readonly ControlName[] = [
   'counts by the quorums of the configuration before',
   'answers each prepare with everything',
 ];
-/** Caught soon after this seed, and not before. */
+/** The search begins at the seed that last caught the control, if that was a late one. */
 const BEGINS_AT: ReadonlyMap<string, number> = new Map([
-  ['takes a misdirected record for good', 320],
-  ['never tells a follower to stop', 27],
-  ['leaves the leases out of a snapshot', 68],
-  ['writes again for a retried request', 47],
-  ['leaves the sessions out of a snapshot', 90],
+  ['proposes before it learned what is decided', 23],
+  ['believes a notice about any ballot', 11],
+  ['counts what is decided for a leader that it has left', 12],
+  ['counts a learner as a voter', 23],
+  ['takes a torn record for a whole one', 16],
+  ['takes a misdirected record for good', 336],
+  ['does not check digests', 11],
+  ['leaves the sessions out of a snapshot', 98],
+  ['takes a snapshot for one of the next slot', 11],
+  ['trims the log above the snapshot', 47],
   ['forgets its promise when the log is trimmed', 407],
+  ['reads past what earlier leaders decided', 23],
+  ['ends leases by a clock that runs twice as fast', 29],
+  ['leaves the leases out of a snapshot', 68],
+  ['never tells a follower to stop', 27],
+  ['writes again for a retried request', 71],
 ]);
 /** These controls break liveness only: the cluster does not recover in time. */
 const ONLY_SLOW: ReadonlySet<string> = new Set(['never tells a follower to stop']);
