@@ -1,8 +1,8 @@
 /**
  * What changes on hosts with systemd between a plan and its apply, or while it is applied: the failure names host, cause and next step, and
- * the hosts are as they were or gone on from. One cluster goes through all of it and is taken off in the end. Beside
- * `environment-faults.test.ts`: clocks, machine ids and full disks. Elsewhere: passwords of sudo (`system-place.test.ts`), silent
- * connections (`test/ssh/failures.test.ts`), locks that expire (`test/engine/operation-lock.test.ts`).
+ * the hosts are as they were or gone on from. One cluster goes through all of it and is taken off in the end. Elsewhere:
+ * passwords of sudo (`system-place.test.ts`), silent
+ * connections (`test/ssh/failures.test.ts`), two consoles at once (`test/engine/operation-lock.test.ts`).
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,6 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Operation } from '../../electron/contract/model.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
 import {
-  buildResources,
   type Client,
   type EngineUnderTest,
   ended,
@@ -23,11 +22,14 @@ import { until } from '../fixtures/until.ts';
 import type { LabHost } from '../lab/host.ts';
 import { type Lab, startLab } from '../lab/lab.ts';
 import { labObstacle } from '../lab/obstacle.ts';
-import { addLabHost, captureOf, endSessions } from './lab-fleet.ts';
+import { addLabHost, buildPaddedResources, captureOf, endSessions } from './lab-fleet.ts';
 
 const obstacle = labObstacle();
-/** Slow enough that an upload of 120 MB is met in its middle. */
-const SLOW_KBIT = 200_000;
+const RUNTIME_BYTES = 30e6;
+/** Slow enough that its upload is met in the middle. */
+const SLOW_KBIT = 8000;
+const MEGABYTE = 1e6;
+const TWIN = { machineId: 'a'.repeat(32) };
 
 interface Fault {
   readonly what: string;
@@ -133,8 +135,8 @@ describe.skipIf(obstacle !== null)(
     const reconnect = (host: LabHost) => under.client.hosts.check({ hostId: hostIds[host.number - 1] ?? '' });
 
     beforeAll(async () => {
-      lab = await startLab({ hosts: 3 });
-      resources = await buildResources(join(stateDir, 'dist'));
+      lab = await startLab({ hosts: [TWIN, { movableClock: true }, TWIN] });
+      resources = await buildPaddedResources(join(stateDir, 'dist'), RUNTIME_BYTES);
       under = await startEngine(stateDir, resources, slowTimeouts);
       hostIds = await Promise.all(
         lab.hosts.map((host, at) => addLabHost(under.client, host, { name: `db${at + 1}`, user: 'ops' })),
@@ -147,14 +149,24 @@ describe.skipIf(obstacle !== null)(
       rmSync(stateDir, { recursive: true, force: true });
     });
 
-    it.each(faults)('$what: the host is named, and none is changed', async ({ on, ...fault }) => {
+    it('a clock that is ten minutes off, and one machine id on two hosts: both are warned of', async () => {
+      await lab.host(2).moveClock(600);
+      await under.engine.close();
+      under = await startEngine(stateDir, resources, slowTimeouts);
+      const { warnings } = await planned();
+      await lab.host(2).moveClock(0);
+      expect(warnings.join(' ')).toMatch(/clock of db2 is 10 min ahead of/);
+      expect(warnings.join(' ')).toMatch(/db1 and db3 have the same machine id/);
+    });
+
+    it.each(faults)('$what: the host is named, and is not changed', async ({ on, ...fault }) => {
       const host = lab.host(on);
       // Which also shows that the fault before this one is over.
       const { hash, refusals } = await planned();
       expect(refusals).toEqual([]);
       await host.root(fault.happens);
       await endSessions(host, 'ops');
-      const broken = await captures();
+      const broken = await captureOf(host);
 
       try {
         const { state, failure } = await apply(hash);
@@ -166,12 +178,16 @@ describe.skipIf(obstacle !== null)(
           nextStep: expect.stringMatching(fault.nextStep),
         });
         expect((await planned()).refusals).toEqual([expect.stringMatching(new RegExp(`db${on}`))]);
-        expect(await captures()).toEqual(broken);
+        expect(await captureOf(host)).toEqual(broken);
       } finally {
         await host.root(fault.cure);
         await endSessions(host, 'ops');
         await reconnect(host);
       }
+    });
+
+    it('none of these has changed another host', async () => {
+      expect(await captures()).toEqual(before);
     });
 
     /** Plans the cluster as it was asked for, or, once a failed apply has begun it, as it is. */
@@ -184,7 +200,26 @@ describe.skipIf(obstacle !== null)(
     const arrivedBytes = async (host: LabHost) =>
       Number(await host.root('cat /opt/synod/runtime/*/*.part-* 2>/dev/null | wc -c'));
     const inMidUpload = async (host: LabHost) =>
-      await until('the upload', async () => (await arrivedBytes(host)) > 5e6, 60_000);
+      await until('the upload', async () => (await arrivedBytes(host)) > MEGABYTE, 60_000);
+
+    it('a disk that is full in the middle of an upload', async () => {
+      const host = lab.host(2);
+      await host.limitRate(SLOW_KBIT);
+      const applying = apply();
+      await inMidUpload(host);
+      // The upload goes on meanwhile: what was free a moment ago need not be.
+      await host.root(
+        `until fallocate -l $(($(df --output=avail -B1 /opt | tail -1) - ${MEGABYTE})) /opt/filler; do :; done`,
+      );
+      await host.limitRate(null);
+      expect((await applying).failure).toMatchObject({
+        kind: 'diskFull',
+        host: expect.stringMatching(/^db2/),
+        nextStep: expect.stringMatching(/space/),
+      });
+      await host.root('rm /opt/filler');
+      expect(await host.root('find /opt/synod -name node -type f')).toBe('');
+    });
 
     it('a connection that is lost in mid-step and stays so: it is said, and what had arrived is gone on from', async () => {
       const host = lab.host(2);
@@ -198,7 +233,7 @@ describe.skipIf(obstacle !== null)(
       expect(failure).toMatchObject({ host: expect.stringMatching(/^db2/), kind: 'refused' });
       expect(failure?.message).toMatch(/connection refused/);
       expect(failure?.nextStep).toMatch(/SSH server is running/);
-      expect(await arrivedBytes(host)).toBeGreaterThan(5e6);
+      expect(await arrivedBytes(host)).toBeGreaterThan(MEGABYTE);
       await host.root('systemctl start ssh');
       await reconnect(host);
     });
@@ -207,39 +242,16 @@ describe.skipIf(obstacle !== null)(
       const host = lab.host(2);
       const was = await arrivedBytes(host);
       const applying = apply();
-      await until('more of the upload', async () => (await arrivedBytes(host)) > was + 5e6, 60_000);
+      await until('more of the upload', async () => (await arrivedBytes(host)) > was + MEGABYTE, 60_000);
       await endSessions(host, 'ops');
+      await host.limitRate(null);
       const operation = await applying;
       expect(operation).toMatchObject({ state: 'succeeded', failure: null });
       clusterId = operation.clusterId ?? '';
-      await host.limitRate(null);
       expect(await planned()).toMatchObject({ changes: 0, refusals: [] });
     });
 
-    it('two consoles at once: one does its work, and the other changes nothing', async () => {
-      const { client } = under;
-      const passphrase = 'correct horse battery staple';
-      const { sealed } = await client.clusters.exportKeys({ clusterId, passphrase });
-      await atAnotherConsole(async (other, ids) => {
-        await other.clusters.importKeys({ sealed, passphrase });
-        const asked = { hostIds: ids, cluster: null, authority: null };
-        const { digest } = await other.clusters.lookToAdopt(asked);
-        await other.clusters.adopt({ ...asked, digest });
-        const both = await Promise.all(
-          [client, other].map(async (one) =>
-            ended(one, (await one.clusters.restart({ clusterId, why: null })).operationId),
-          ),
-        );
-        const lost = both.filter(({ state }) => state === 'failed');
-        expect(both.map(({ state }) => state).sort(), JSON.stringify(lost)).toEqual(['failed', 'succeeded']);
-        expect(lost[0]?.failure).toMatchObject({ kind: 'lockedByOther', host: expect.stringMatching(/^(db|x)1$/) });
-        expect(lost[0]?.failure?.message).toMatch(/"Restart orders"/);
-        expect(lost[0]?.failure?.nextStep).toMatch(/within \d+ s/);
-      });
-      expect((await planned()).refusals).toEqual([]);
-    });
-
-    it('a console that never heard of the cluster comes and goes on the same hosts, and leaves it alone', async () => {
+    it('a console that never heard of the cluster comes and goes on one of its hosts, and leaves it alone', async () => {
       await atAnotherConsole(async (other, ids) => {
         const second = { name: 'second', hostIds: ids, peerPort: 3380, clientPort: 3379, place: 'system' as const };
         const created = await other.clusters.create(second);
@@ -255,8 +267,7 @@ describe.skipIf(obstacle !== null)(
       const elsewhere = makeStateDir();
       const { client, engine } = await startEngine(elsewhere, resources);
       try {
-        const added = lab.hosts.map((host, at) => addLabHost(client, host, { name: `x${at + 1}`, user: 'ops' }));
-        await work(client, await Promise.all(added));
+        await work(client, [await addLabHost(client, lab.host(1), { name: 'x1', user: 'ops' })]);
       } finally {
         await engine.close();
         rmSync(elsewhere, { recursive: true, force: true });

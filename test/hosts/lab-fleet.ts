@@ -1,4 +1,6 @@
 /** Hosts of a lab as an operator's own, and what a host is, seen without Synod. */
+import { randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
 import type { EngineResources } from '../../electron/engine/engine.ts';
 import { buildResources, type Client, withSmallRuntime } from '../engine/engine-under-test.ts';
 import type { LabHost } from '../lab/host.ts';
@@ -7,6 +9,14 @@ import { NODE_ON_HOSTS } from '../lab/host-files.ts';
 /** For tests that are not about the upload of the runtime. */
 export async function buildLightResources(outDir: string): Promise<EngineResources> {
   return withSmallRuntime(await buildResources(outDir), outDir, NODE_ON_HOSTS);
+}
+
+/** For tests of the upload that need less than the runtime's 120 MB. Half of its bytes are left after compression. */
+export async function buildPaddedResources(outDir: string, bytes: number): Promise<EngineResources> {
+  const resources = await buildLightResources(outDir);
+  const script = `#!/bin/sh\nexec '${NODE_ON_HOSTS}' "$@"\n# ${randomBytes(bytes / 2).toString('hex')}\n`;
+  for (const path of Object.values(resources.runtimes)) writeFileSync(path, script);
+  return resources;
 }
 
 /** Everything that provisioning could touch: names, owners, modes, contents of /etc and /opt, users, units, rules. */
