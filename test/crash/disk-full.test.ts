@@ -62,7 +62,7 @@ test('a leader whose disk is full hands over, and is back when there is room', a
   const others = cluster.nodes.slice(1);
   await makeLeader(small);
   const { pid } = await small.sample();
-  const load = new Load(cluster.clients(), { seed: crashSeed, clients: 6 });
+  const load = new Load(cluster.clients(), { seed: crashSeed, clients: 6, thinkMs: 50 });
   await eventually('first answers', () => load.answered > 50);
 
   disk.fill();

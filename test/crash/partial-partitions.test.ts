@@ -67,7 +67,7 @@ async function cut(links: readonly Link[], ttlMs: number): Promise<() => Promise
 }
 
 async function expectService(name: string, links: readonly Link[], through: readonly TestNode[]): Promise<void> {
-  const load = new Load(cluster.clients(through), { seed: crashSeed, clients: 6 });
+  const load = new Load(cluster.clients(through), { seed: crashSeed, clients: 6, thinkMs: 50 });
   await eventually('first answers', () => load.answered > 30);
   load.restartGap();
   const ended = await cut(links, LEASE_MS);

@@ -1,10 +1,12 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
 import {
+  existsSync,
   mkdirSync,
   openSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -246,23 +248,33 @@ test('the admin socket is the user’s own and answers nonsense with an error', 
   expect((await node.sample()).memberSlot).toBe(1);
 });
 
-test.each([
-  'superblock',
-  'synced',
-  'lock',
-  'lock-owner',
-  'peers.json',
-  'quarantine.json',
-  'disk-failed.tmp',
-  'log/0000000000000001.log',
-  'snapshots/writing.tmp',
-  '../born.json',
-])('a folder in the place of %s refuses the start, by its path', async (file) => {
+test('a folder in the place of a file, or a file in that of a folder, refuses the start by its path', async () => {
   await writeAndKill(1);
-  const path = join(node.dir, 'data', file);
-  rmSync(path, { force: true, recursive: true });
-  mkdirSync(path);
-  await expectRefusal(nodeExitCodes.dataRefused, `${path} is a folder where a file should be`, /start the node again/);
+  const files = [
+    'superblock',
+    'synced',
+    'lock',
+    'lock-owner',
+    'peers.json',
+    'quarantine.json',
+    'disk-failed.tmp',
+    'log/0000000000000001.log',
+    'snapshots/writing.tmp',
+    '../born.json',
+  ];
+  const aside = join(cluster.root, 'aside');
+  for (const name of [...files, 'log', 'snapshots', '.']) {
+    const [path, isFile] = [join(node.dir, 'data', name), files.includes(name)];
+    if (existsSync(path)) renameSync(path, aside);
+    if (isFile) mkdirSync(path);
+    else writeFileSync(path, '');
+    const said = isFile ? `${path} is a folder where a file should be` : path;
+    await expectRefusal(nodeExitCodes.dataRefused, said, /start the node again/);
+    rmSync(path, { recursive: true });
+    if (existsSync(aside)) renameSync(aside, path);
+  }
+  node.start();
+  await expectKeys(1);
 });
 
 test('files with names that no node gives are left alone, and a lock that is none is named', async () => {
@@ -281,14 +293,6 @@ test('files with names that no node gives are left alone, and a lock that is non
   await node.kill();
   writeFileSync(at('lock'), 'foreign '.repeat(1000));
   await expectRefusal(nodeExitCodes.dataRefused, /data\/lock is not the empty file/);
-});
-
-test.each(['log', 'snapshots', '.'])('a file in the place of the folder %s refuses the start', async (folder) => {
-  await writeAndKill(1);
-  const path = join(node.dir, 'data', folder);
-  rmSync(path, { recursive: true });
-  writeFileSync(path, '');
-  await expectRefusal(nodeExitCodes.dataRefused, path, /start the node again/);
 });
 
 test('a socket and a link that leads nowhere refuse the start, and what a file system keeps in the folder does not', async () => {

@@ -17,8 +17,9 @@ vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 const RULE = { slotInterval: 1024, minBytes: 0, maxSlots: 1024 };
 /** Nobody may lose patience only because the machine is busy. */
 const PATIENT = { heartbeatMs: 100, electionTimeoutMs: 2000 };
-/** Big enough that segments of 16 MiB fill up and can be trimmed, and that a transfer takes a moment. */
-const FILLING = 'x'.repeat(6000);
+/** The first writes fill segments of 16 MiB that can be trimmed, and make a transfer take a moment. */
+const LARGE_WRITES = 1000;
+const FILLING = 'x'.repeat(36_000);
 const KEYS = 6000;
 const IN_FLIGHT = 32;
 const acknowledged = new Map<string, string>();
@@ -31,14 +32,14 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-/** Writes big values through this node, over and over the same keys. */
+/** Writes through this node, over and over the same keys. */
 async function write(count: number, through: TestNode): Promise<void> {
   const client = cluster.client(through);
   const upTo = written + count;
   const one = async () => {
     while (written < upTo) {
       const number = ++written;
-      const [key, value] = [`key-${number % KEYS}`, `${number} ${FILLING}`];
+      const [key, value] = [`key-${number % KEYS}`, `${number} ${number <= LARGE_WRITES ? FILLING : ''}`];
       const isDone = await client.put(key, value, 5000).then(
         () => true,
         () => false,
@@ -75,7 +76,7 @@ test('a node for which no log reaches back gets a snapshot, though the transfer 
   await until(
     'trimmed logs',
     async () => {
-      await write(3000, leader);
+      await write(1100, leader);
       const samples = await Promise.all(others.map((node) => node.sample()));
       return samples.every(({ snapshotSlot }) => snapshotSlot > 0) && others.every(hasTrimmed);
     },
@@ -93,7 +94,7 @@ test('a node for which no log reaches back gets a snapshot, though the transfer 
   const resumed = /"fromByte":[1-9]\d+.*"fetching a snapshot"/;
   // Writing only then: a snapshot that no peer keeps any more would have to be given up for a newer one.
   await until('the transfer to go on', () => resumed.test(absent.log), 20_000);
-  const load = write(2000, leader);
+  const load = write(1100, leader);
   await until(
     'the snapshot and the rest',
     async () => {
