@@ -55,11 +55,13 @@ export function consequenceForOrder(status: ClusterStatus): Draft {
   const hasRun =
     unfinishedReseed(cluster)?.stage === 'begun' &&
     members.some(({ sample }) => sample?.generation === cluster.generation?.number);
+  const silent = unfinishedReseed(cluster)?.stage === 'begun' ? members.filter(({ fresh }) => !fresh) : [];
   const warnings = [
     'The nodes get the data from before back, and start with it. If the new data has taken a write by then, nothing is abandoned.',
     ...(hasRun
       ? ['Clients that have read the new data saw a higher revision than the old data has: restart those that watch.']
       : []),
+    ...silent.map(({ name }) => `${name} is not reporting. Unless its disk can be read, nothing is abandoned.`),
   ];
   const starts = ({ nodeId, fresh }: MemberStatus) =>
     fresh && cluster.order?.fenced.some((one) => one.nodeId === nodeId && one.didRun);

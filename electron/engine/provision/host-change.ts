@@ -10,14 +10,14 @@ import { runsOf } from '../changes/admission.ts';
 import type { Accepted, Change, Looking } from '../changes/change.ts';
 import { conflictRefusals, refuseConflict } from '../changes/conflicts.ts';
 import { refuseOutdated } from '../changes/consent.ts';
-import { beginFleetChange, type FleetChange } from '../changes/fleet-change.ts';
+import { beginFleetChange, type FleetChange, type FleetWork } from '../changes/fleet-change.ts';
 import { stoppedOnPurpose } from '../changes/stopped-nodes.ts';
-import { beginChange } from '../changes/runner.ts';
+import { beginChange, midway } from '../changes/runner.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { GatheredFacts } from '../hosts/facts.ts';
 import type { StepResult } from '../operations/operations.ts';
 import type { ConcurrencyLimit } from '../ssh/basics/concurrency-limit.ts';
-import { type Advice } from '../status/advice.ts';
+import { type Advice, advice } from '../status/advice.ts';
 import { unfinishedGeneration } from '../status/unfinished-order.ts';
 import { movedTo, type StoredCluster, type StoredHost, type StoredMember } from '../store/records.ts';
 import { stepName } from './apply/host-apply.ts';
@@ -107,6 +107,11 @@ const hostChange: FleetChange<Order, Facts, HostChangeParts> = {
   plan(order, facts) {
     const { wanted, clusters } = facts;
     const row = stepName(wanted, 'Store the settings');
+    const done = `The new settings of ${wanted.name} are stored.`;
+    const wayOn = advice(
+      'Apply the plan of each of its clusters.',
+      ...clusters.map(({ cluster }) => ({ kind: 'applyPlan', cluster: cluster.name }) as const),
+    );
     const sayFollowing = ({ cluster, stored }: Facts['clusters'][number]) =>
       runsOf(followHost.plan(followOrder(facts, cluster), stored)).map((line) => `${cluster.name}: ${line}`);
     return {
@@ -125,10 +130,13 @@ const hostChange: FleetChange<Order, Facts, HostChangeParts> = {
         {
           title: 'Let the clusters follow',
           says: clusters.filter((one) => !behindOf(facts, one)?.waits).flatMap(sayFollowing),
-          run: ({ parts }) => beginFollowing(parts, order, facts).then(order.onFollowed),
+          run: (work) =>
+            beginFollowing(work, order, facts).then(order.onFollowed, (error: unknown) =>
+              Promise.reject(midway(error, { done, wayOn })),
+            ),
         },
       ],
-      outcome: () => `The new settings of ${wanted.name} are stored.`,
+      outcome: () => done,
     };
   },
 };
@@ -285,11 +293,16 @@ function followOrder(facts: Facts, { clusterId, name }: StoredCluster): FollowOr
   return { clusterId, title: `${titleOf(facts)}: ${name}`, moves, says: member && linesOfMove(member, wanted) };
 }
 
-async function beginFollowing(parts: HostChangeParts, { change, whole }: Order, facts: Facts): Promise<Followed> {
+async function beginFollowing(
+  { parts, run }: FleetWork<HostChangeParts>,
+  { change, whole }: Order,
+  facts: Facts,
+): Promise<Followed> {
   // Hosts behind this one may answer only now.
   const askAgain = async (one: CarriedCluster) =>
     one.away.length === 0 ? one : { ...one, away: await hostsAway(parts, one.cluster, facts) };
   const now = await Promise.all(facts.clusters.map(askAgain));
+  run.signal.throwIfAborted();
   const waits = now.map((one) => behindOf(facts, one)).map((behind) => (behind?.waits ? behind.why : null));
   const begin = ({ cluster }: CarriedCluster) =>
     beginChange(parts, followHost, {

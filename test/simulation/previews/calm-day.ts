@@ -16,6 +16,8 @@ export interface Compared {
   readonly previewed: readonly string[] | undefined;
   /** What the steps say that the runner has begun. */
   readonly ran: readonly string[];
+  /** Titles of those that may stop a voter or touch data, and have no words for a preview. */
+  readonly silent: readonly string[];
 }
 
 /** These only stand for the steps of another change, which must then run. */
@@ -32,6 +34,7 @@ type Compare = (
 export async function calmDay(folder: string): Promise<Compared[]> {
   await installStandIns();
   const ran: string[] = [];
+  const silent: string[] = [];
   swap<typeof runSteps>(
     runSteps,
     (real) => (work, plan, runStep) =>
@@ -39,6 +42,8 @@ export async function calmDay(folder: string): Promise<Compared[]> {
         const lines = NESTING.has(step.title) ? [] : [step.says ?? []].flat();
         ran.push(...lines.map((line) => (plan.change === 'followHost' ? `${CLUSTER}: ${line}` : line)));
         ran.push(...(step.saysOnHosts ?? []).map(({ what }) => what));
+        const isRisky = 'risk' in step && (step.risk === 'stopsVoter' || step.risk === 'touchesData');
+        if (isRisky && step.says === undefined && step.saysOnHosts === undefined) silent.push(step.title);
         return runStep(step);
       }),
   );
@@ -51,7 +56,7 @@ export async function calmDay(folder: string): Promise<Compared[]> {
   const compare: Compare = async ({ runs: previewed }, begun) => {
     const { title, failure } = await console.follow((await begun).operationId);
     if (failure !== null) throw new Error(`${title}: ${failure.message}`);
-    compared.push({ title, previewed, ran: ran.splice(0) });
+    compared.push({ title, previewed, ran: ran.splice(0), silent: silent.splice(0) });
     await sleep(SETTLED_MS);
   };
   let isOver = false;
@@ -109,6 +114,8 @@ async function play(calls: Calls, world: World, compare: Compare): Promise<void>
 
   const restore = { clusterId, source: { kind: 'backup', path }, ...confirmed } as const;
   await compare(await restores.preview(restore), restores.run(restore));
+  const undo = { ...restore, source: { kind: 'setAside', generation: null } } as const;
+  await compare(await restores.preview(undo), restores.run(undo));
   await compare(await plans.steps({ kind: 'deleteSetAside', clusterId }), restores.deleteSetAside(restore));
   for (const action of [
     { kind: 'nodeRestart', clusterId, nodeId: nodes[1]!.nodeId },

@@ -145,7 +145,7 @@ function Rotation(
         consent: consentToRestarts(cluster),
       }}
       preview={stepsPreview}
-      run={(order, { confirmName, why }) =>
+      run={({ confirmName: _onlyForThePreview, ...order }, { confirmName, why }) =>
         calls.clusters.rotateCertificates.call({ ...order, why, ...(confirmName !== '' && { confirmName }) })
       }
     >

@@ -52,8 +52,19 @@ export function leftoversIn(store: FleetStore, clusterId: string): StoredMember[
   return [...store.listMembers(clusterId).filter(({ moving }) => moving !== null), ...abandonedIn(store, clusterId)];
 }
 
-export function sayLeftover({ name, isAbandoned }: StoredMember): string {
-  return isAbandoned ? `remove the abandoned ${name} with its data` : `end the unfinished move of ${name}`;
+/** The preview's lines for `putMovedDataBack` and `removeLeftovers`. */
+export function sayLeftovers(leftovers: readonly StoredMember[]): Record<'putBack' | 'remove', string[]> {
+  const isUndone = ({ isAbandoned, moving }: StoredMember) => !isAbandoned && !moving?.isCopied;
+  return {
+    putBack: leftovers
+      .filter(isUndone)
+      .map(({ name }) => `undo the unfinished move of ${name}, unless it already uses the copy`),
+    remove: leftovers
+      .filter((one) => !isUndone(one))
+      .map(({ name, isAbandoned }) =>
+        isAbandoned ? `remove the abandoned ${name} with its data` : `delete the old copy of the moved ${name}`,
+      ),
+  };
 }
 
 /** The plan with one more step for each leftover. */

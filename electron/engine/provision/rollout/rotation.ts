@@ -34,6 +34,8 @@ export interface RotationFacts extends NodeFacts {
   readonly isSuperseded: boolean;
   /** Certificates have expired, or the authority's key is missing. */
   readonly needsRepair: boolean;
+  /** Names of the nodes that are known to load certificates only at their start. */
+  readonly earlier?: readonly string[];
 }
 
 /**
@@ -49,7 +51,10 @@ export const rotation: Change<Order, RotationFacts, ProvisioningParts> = {
     const keys = await keysOf(clusterId).condition(nodes.map(({ member }) => member));
     const hasExpired = (dates.expireAtUnixMs(clusterId) ?? Number.POSITIVE_INFINITY) < clock();
     const needsRepair = hasExpired || dates.keysState(clusterId)?.authorityKey === 'missing';
-    return { cluster, nodes, keys, hasCertificates: certificates.length > 0, isSuperseded, needsRepair };
+    const earlier = parts.nodes
+      .status(clusterId)
+      .members.flatMap(({ name, sample }) => (sample !== null && sample.certificates === undefined ? name : []));
+    return { cluster, nodes, keys, earlier, hasCertificates: certificates.length > 0, isSuperseded, needsRepair };
   },
   plan(order, facts) {
     const { cluster, nodes, keys, needsRepair } = facts;
@@ -147,7 +152,7 @@ function preparation(order: Order, keys: KeysCondition, progress: Progress): Clu
   ];
 }
 
-function rounds(order: Order, { cluster, keys }: RotationFacts, progress: Progress): ClusterStep[] {
+function rounds(order: Order, { cluster, keys, earlier = [] }: RotationFacts, progress: Progress): ClusterStep[] {
   const { hasKey } = keys;
   // In place of a lost key, this console's authority is the new one.
   const wanted = { authority: order.authority && hasKey, finish: order.finish ?? false };
@@ -155,8 +160,12 @@ function rounds(order: Order, { cluster, keys }: RotationFacts, progress: Progre
   const first: ClusterStep = {
     title: 'Replace the certificates',
     risk: 'changesHost',
-    // After a lost key, the round depends on the certificates that the steps before it fetch.
-    says: hasKey ? runsOf(rotationRound.plan(round, { cluster, keys })) : 'bring the new CA to the nodes',
+    says: [
+      ...(hasKey ? runsOf(rotationRound.plan(round, { cluster, keys })) : afterLostKey(order)),
+      ...(earlier.length === 0
+        ? []
+        : [`at each of these stages, restart the nodes of an earlier release: ${listed(earlier)}`]),
+    ],
     run: (work) => runNested(work, rotationRound, { order: round, consent: work.consent }),
   };
   const second = {
@@ -166,6 +175,15 @@ function rounds(order: Order, { cluster, keys }: RotationFacts, progress: Progre
     applies: () => progress.ending === 'renewed',
   };
   return [first, ...(wanted.authority ? [second] : []), connectAsClient(progress), awaitQuorum(progress)];
+}
+
+/** The round cannot be planned yet, because it depends on the certificates that the steps before it fetch. */
+function afterLostKey({ finish }: Order): string[] {
+  const rest = 'give the nodes new keys and certificates';
+  return [
+    'bring the new CA to the nodes',
+    finish ? `${rest}, and let them trust only the new CA` : `${rest}, if theirs are of no more use`,
+  ];
 }
 
 /** Another console might make another authority with the other hosts. That risk is only taken if there is no other way. */
