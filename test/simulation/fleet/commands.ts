@@ -9,6 +9,7 @@ import * as setting from './setting-orders.ts';
 
 export interface Theme {
   readonly opening?: Opening | undefined;
+  readonly endsWithIncident?: boolean;
   /** A command that stands twice is drawn twice as often. */
   readonly commands: readonly Draw[];
   /** The chances that the majority is lost before a command, and that another command is given beside it. */
@@ -24,6 +25,7 @@ export interface Theme {
 
 const OFF_THEME_CHANCE = 0.2;
 const OPENING_EVERY = 5;
+const INCIDENT_EVERY = 5;
 
 /** The arguments that a command may take, already drawn. */
 export interface Choice {
@@ -142,7 +144,7 @@ export function themeOf(seed: number, action?: string): Theme {
     drawOffered({ ...choice, offers: choice.offers.filter((one) => one.action.kind === action) });
   if (action !== undefined) return { ...USUAL, steps: [[1, 4]], commands: [draw] };
   const opening = seed % OPENING_EVERY === 0 ? OPENINGS.at((seed / OPENING_EVERY) % OPENINGS.length) : undefined;
-  return { ...(THEMES.at(seed % THEMES.length) as Theme), opening };
+  return { ...(THEMES.at(seed % THEMES.length) as Theme), opening, endsWithIncident: seed % INCIDENT_EVERY === 2 };
 }
 
 /** The theme with at most three of its commands. */

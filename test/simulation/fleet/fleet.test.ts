@@ -29,10 +29,11 @@ test('the sample kills consoles and checks writes', () => {
       'commands succeeded',
       'checks of the writes',
       'checks of the write gap',
+      expect.stringMatching(/^incidents with/),
     ]),
   );
 });
 
-test('a seed gives the same trace twice', { timeout: WITHIN_MS }, async () => {
-  expect(await seeds.run({ ...SAMPLE, seed: 2, count: 1 })).toEqual(outcomes.slice(1, 2));
+test('a seed gives the same trace in a fresh thread and after other seeds', { timeout: WITHIN_MS }, async () => {
+  expect(await seeds.run({ ...SAMPLE, count: 1 })).toEqual(outcomes.slice(0, 1));
 });

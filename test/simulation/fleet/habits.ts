@@ -24,6 +24,5 @@ export function drawHabits(theme: Theme, random: Random) {
     idle: random.pick([0, 0, 0.8]),
     /** A long lease outlasts a command's outage. */
     leaseSeconds: random.pick([6, 120]),
-    endsWithIncident: random.chance(0.2),
   };
 }
