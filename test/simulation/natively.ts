@@ -2,4 +2,4 @@
 import { createRequire } from 'node:module';
 
 /** `path` is relative to this folder. The module shares no class and no state with those that Vitest has loaded. */
-export const natively: <Module>(path: string) => Module = createRequire(import.meta.url);
+export const natively: (path: string) => unknown = createRequire(import.meta.url);

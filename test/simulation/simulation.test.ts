@@ -3,11 +3,15 @@ import { EventHeap } from '../../cluster-node/simulator/event-heap.ts';
 import type { ControlName } from './controls.ts';
 import { natively } from './natively.ts';
 import type { Outcome } from './simulation.ts';
+import type * as ControlsModule from './controls.ts';
+import type * as MinimiseModule from './minimise.ts';
+import type * as SeedsModule from './seeds.ts';
+import type * as SimulationModule from './simulation.ts';
 
-const { CONTROLS } = natively<typeof import('./controls.ts')>('./controls.ts');
-const { minimise } = natively<typeof import('./minimise.ts')>('./minimise.ts');
-const { SeedRunner } = natively<typeof import('./seeds.ts')>('./seeds.ts');
-const { faultsOf, simulate } = natively<typeof import('./simulation.ts')>('./simulation.ts');
+const { CONTROLS } = natively('./controls.ts') as typeof ControlsModule;
+const { minimise } = natively('./minimise.ts') as typeof MinimiseModule;
+const { SeedRunner } = natively('./seeds.ts') as typeof SeedsModule;
+const { faultsOf, simulate } = natively('./simulation.ts') as typeof SimulationModule;
 
 const SEEDS = 80;
 /** Some seeds from here on have disks that lose data while members change. */
