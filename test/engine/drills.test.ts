@@ -57,7 +57,8 @@ describe('a drill', { timeout: 240_000 }, () => {
     const text = drillOf(['wait: 100 ms'], 'expect: {write gap: 2 failovers}');
     const latencies = { syncMs: 1000, roundTripMs: 1000, clientRoundTripMs: 1000 };
     const { expects } = await cluster.client.drills.check(await cluster.orderOf(text, { latencies }));
-    const { expectations, prediction } = await cluster.run(text, { latencies });
+    const { verdict, summary, expectations, prediction } = await cluster.run(text, { latencies });
+    expect(verdict, summary).not.toBe('fail');
     const { wanted } = expectations.at(-1) ?? {};
     expect(wanted).toMatch(/^2\d(\.\d)? s /);
     expect(expects.at(-1)).toContain(wanted);

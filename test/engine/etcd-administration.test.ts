@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { clusterRecordSchema } from '../../electron/engine/provision/record/cluster-record.ts';
 import { AnyClient, base64, enableAuth } from '../etcd/any-call.ts';
+import { expectDrillPassed } from '../fixtures/measured.ts';
 import { until } from '../fixtures/until.ts';
 import { buildResources, ended, succeeded, withSmallRuntime } from './engine-under-test.ts';
 import { type Console, Consoles } from './two-consoles.ts';
@@ -59,7 +60,9 @@ describe.skipIf(process.platform !== 'linux')('a cluster with authentication', {
     };
     const { operationId } = await until('the drill to start', () => at.client.drills.run(order), 60_000);
     await ended(at.client, operationId);
-    expect((await at.client.drills.report({ operationId })).figures?.writes).toBeGreaterThan(0);
+    const report = await at.client.drills.report({ operationId });
+    expectDrillPassed(report);
+    expect(report.figures.writes).toBeGreaterThan(0);
   });
 
   it('is restored with its users and without its tokens', async () => {
