@@ -11,6 +11,9 @@ cat >"$folder/status"
 # The lists of packages stay in CACHE: reading them anew takes longer than all the rest.
 exec 9>"$cache/lock"
 flock 9
+# What was fetched for such a host serves for a week.
+kept=$cache/$(cat "$folder/status" - <<<"$*" | sha256sum | cut -c 1-16).tar
+[ -z "$(find "$kept" -mtime -7 2>/dev/null)" ] || { base64 --wrap=0 "$kept"; exit; }
 mirror=${DEBIAN_MIRROR:-$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 2>/dev/null | grep -v security | head -n 1)}
 line="deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] ${mirror:-http://deb.debian.org/debian} $suite main"
 [ "$(cat "$cache/sources" 2>/dev/null)" = "$line" ] || echo "$line" >"$cache/sources"
@@ -22,4 +25,6 @@ apt() {
 apt update -o pkgCacheFile::Generate=false
 cd "$folder/archives"
 if [ "$suite" = bookworm ]; then apt install --yes --no-install-recommends --download-only "$@"; else apt download "$@"; fi
-tar -c -- *.deb | base64 --wrap=0
+tar -cf "$kept.part" -- *.deb
+mv "$kept.part" "$kept"
+base64 --wrap=0 "$kept"
