@@ -22,3 +22,8 @@ test('keeps the time of a daemon that has outlived its parent, and of its childr
   const orphaned: Row[] = [worker(200), [12, 1, 300], [13, 12, 400]];
   expect(secondsAfter(started, orphaned, [worker(200)], [worker(300)])).toEqual([3, 9, 9, 10]);
 });
+
+test('keeps the time of a child for which its parent did not wait', () => {
+  const family: Row[] = [worker(100), [11, 10, 100], [12, 11, 400]];
+  expect(secondsAfter(family, [worker(200)], [worker(300)])).toEqual([6, 6, 7]);
+});

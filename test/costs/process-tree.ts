@@ -14,20 +14,29 @@ export interface ProcessTimes {
   readonly ticks: number;
 }
 
+type Read = (wanted: (pids: number[]) => number[]) => readonly ProcessTimes[];
+
 export class ProcessTree {
-  readonly #read: () => readonly ProcessTimes[];
+  readonly #read: Read;
+  /** The processes of the last reading. One that was no member then never becomes one, so it is not read again. */
+  #listed: ReadonlySet<number> = new Set();
   #members: ReadonlyMap<number, ProcessTimes>;
   /** The time of members that have ended, and for which no member has waited. */
   #endedTicks = 0;
+  #ticks = 0;
 
-  constructor(pid: number, read: () => readonly ProcessTimes[] = readProcesses) {
+  constructor(pid: number, read: Read = readProcesses) {
     this.#read = read;
     this.#members = new Map([[pid, { pid, parent: 0, ticks: 0 }]]);
   }
 
   /** Call this about once a second. */
   cpuSeconds(): number {
-    const all = this.#read();
+    const all = this.#read((pids) => {
+      const wanted = pids.filter((pid) => this.#members.has(pid) || !this.#listed.has(pid));
+      this.#listed = new Set(pids);
+      return wanted;
+    });
     const children = Map.groupBy(all, ({ parent }) => parent);
     const living = new Map(all.filter(({ pid }) => this.#members.has(pid)).map((one) => [one.pid, one]));
     for (const pid of living.keys()) for (const child of children.get(pid) ?? []) living.set(child.pid, child);
@@ -35,19 +44,23 @@ export class ProcessTree {
       member !== undefined && (living.has(member.pid) || isCounted(this.#members.get(member.parent)));
     for (const member of this.#members.values()) if (!isCounted(member)) this.#endedTicks += member.ticks;
     this.#members = living;
-    return [...living.values()].reduce((sum, { ticks }) => sum + ticks, this.#endedTicks) / TICKS_PER_SECOND;
+    const ticks = [...living.values()].reduce((sum, member) => sum + member.ticks, this.#endedTicks);
+    // The sum falls when a parent ends with its children and has not waited for them, as a browser does.
+    this.#endedTicks += Math.max(0, this.#ticks - ticks);
+    this.#ticks = Math.max(this.#ticks, ticks);
+    return this.#ticks / TICKS_PER_SECOND;
   }
 }
 
-function readProcesses(): ProcessTimes[] {
+function readProcesses(wanted: Parameters<Read>[0]): ProcessTimes[] {
   const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
-  return pids.flatMap((pid) => {
+  return wanted(pids.map(Number)).flatMap((pid) => {
     try {
       const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
       // The fields after the program's name: see proc_pid_stat(5).
       const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ', 15);
       const ticks = fields.slice(11).reduce((sum, field) => sum + Number(field), 0);
-      return { pid: Number(pid), parent: Number(fields[1]), ticks };
+      return { pid, parent: Number(fields[1]), ticks };
     } catch {
       // It has ended since the folder was listed.
       return [];
