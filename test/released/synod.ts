@@ -17,8 +17,9 @@ export class Synod {
   readonly #script: string;
   readonly #place: { cwd: string; env: NodeJS.ProcessEnv };
   #caller: ChildProcess | null = null;
+  #isCalling = false;
 
-  constructor(script: string, folder: string) {
+  constructor(script: string, folder: string, stateDir = join(folder, 'state')) {
     const { PATH, NODE_COMPILE_CACHE } = process.env;
     this.#script = script;
     const env = {
@@ -26,7 +27,7 @@ export class Synod {
       NODE_COMPILE_CACHE,
       HOME: folder,
       TMPDIR: folder,
-      SYNOD_STATE: join(folder, 'state'),
+      SYNOD_STATE: stateDir,
       NODE_NO_WARNINGS: '1',
     };
     this.#place = { cwd: folder, env };
@@ -47,8 +48,10 @@ export class Synod {
     return { ended, stop, printed: Promise.race([once(child.stdout, 'data'), ended]) };
   }
 
-  /** Without a process of its own, so without standard input and signals. */
+  /** Without a process of its own, so without standard input and signals. A call beside another one does get a process. */
   async callQuickly(words: readonly string[]): Promise<Output> {
+    if (this.#isCalling) return this.start(words).ended;
+    this.#isCalling = true;
     const caller = (this.#caller ??= fork(join(import.meta.dirname, 'caller.ts'), [this.#script], {
       ...this.#place,
       execArgv: [],
@@ -59,6 +62,7 @@ export class Synod {
     caller.once('exit', onExit).send(words);
     const [output] = await once(caller, 'message', { signal: died.signal });
     caller.off('exit', onExit);
+    this.#isCalling = false;
     return output as Output;
   }
 

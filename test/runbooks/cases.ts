@@ -144,7 +144,10 @@ export const cases: Readonly<Record<Runbook, RunbookCase>> = {
         const puts = `for i in 1 2 3 4 5 6 7 8; do ETCDCTL_ENDPOINTS=${endpoints[1]} etcdctl put large < megabyte; done`;
         await until(
           'a full log',
-          async () => (await site.succeeds(`${puts}; synod status`)).includes('no space left for the log'),
+          async () => {
+            await site.run(puts);
+            return (await site.succeeds('synod status')).includes('no space left for the log');
+          },
           120_000,
         );
       },
@@ -225,8 +228,11 @@ export const cases: Readonly<Record<Runbook, RunbookCase>> = {
           ['node-4', 'db1'],
         ]);
         await site.succeeds('synod node stop node-4 --yes');
-        await site.run('synod node start node-2');
+        // The node cannot catch up, and the command would wait a minute for that.
+        const starting = site.runInShell('synod node start node-2');
         await until('the finding', async () => /no majority agrees/.test(await site.succeeds('synod status')));
+        await site.succeeds('synod cluster stop-operation orders');
+        await starting;
       },
     },
     after: {

@@ -14,10 +14,13 @@ import { cleanUp, makeStateDir } from '../engine/engine-under-test.ts';
 import { LabAddresses } from '../engine/lab-addresses.ts';
 import { synodArguments } from '../fixtures/built.ts';
 import { lightDist } from '../fixtures/light.ts';
+import { Synod } from '../released/synod.ts';
 
 /** Room for three generations of a node's data. */
 const SMALL_DISK_MIB = 224;
 const MOUNT = 'mount -o loop small.ext4 small';
+/** A line that needs the shell only to split its words. */
+const PLAIN_COMMAND = /^synod [^;|&<>$`]*$/;
 
 export interface Ran {
   readonly code: number;
@@ -48,6 +51,7 @@ export class Site {
   };
   #lab: LabState | null = null;
   #console: RunningCommand | null = null;
+  #commands: Synod | null = null;
   #consoles = 0;
   /** The small disk as seen from here: it is mounted only in the lab's namespace. null: there is none. */
   smallDisk: string | null = null;
@@ -101,17 +105,20 @@ export class Site {
     await this.#closeConsole();
     this.#console = startSynod(['--json', 'serve'], this.#env, join(dist, 'cli/synod.js'));
     this.#install(dist);
+    this.#commands = new Synod(join(dist, 'cli/synod.js'), this.dir, this.stateDir);
     await this.#console.firstObject;
   }
 
   async #closeConsole(): Promise<void> {
+    this.#commands?.close();
+    this.#commands = null;
     this.#console?.process.kill('SIGTERM');
     await this.#console?.exited;
     this.#console = null;
   }
 
   async addHosts(names: readonly string[]): Promise<void> {
-    await Promise.all(names.map((name) => this.succeeds(`synod host add ${name} ${this.loginTo(name)}`)));
+    for (const name of names) await this.succeeds(`synod host add ${name} ${this.loginTo(name)}`);
   }
 
   /** The options of `synod host add`. */
@@ -169,7 +176,15 @@ export class Site {
     return resolvePath(folder, dataDir).replace(small, this.smallDisk ?? small);
   }
 
-  run(line: string): Promise<Ran> {
+  /** Plain commands share one process, which saves most of their time. */
+  async run(line: string): Promise<Ran> {
+    if (this.#commands === null || !PLAIN_COMMAND.test(line)) return this.runInShell(line);
+    const words = (await this.runInShell(`printf '%s\\0' ${line}`)).stdout.split('\0').slice(1, -1);
+    const { exitCode, stdout, stderr } = await this.#commands.callQuickly(words);
+    return { code: exitCode, stdout, said: `$ ${line}\n${stdout}${stderr}` };
+  }
+
+  runInShell(line: string): Promise<Ran> {
     return new Promise((resolve) => {
       const child = execFile('sh', ['-c', line], { cwd: this.dir, env: this.#env }, (error, stdout, stderr) =>
         resolve({ code: error === null ? 0 : Number(error.code), stdout, said: `$ ${line}\n${stdout}${stderr}` }),
