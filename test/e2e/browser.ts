@@ -7,13 +7,24 @@ import { tabNames } from '../../app/route/route.ts';
 const CHROMIUM = process.env['SYNOD_BROWSER'] ?? '/usr/bin/chromium';
 export const hasChromium = existsSync(CHROMIUM);
 
+/** The same engine without the browser's own windows and services. Benchmarks and the manual's pictures get the whole browser. */
+const HEADLESS_SHELL = `${CHROMIUM}-headless-shell`;
+const isTest = process.env['VITEST'] !== undefined;
+
+/** Without a graphics card, a spinner has the page drawn sixty times a second for as long as a test waits. */
+export const STOP_SPINNERS = `addEventListener('animationstart', ({ target }) => {
+  for (const one of target.getAnimations()) if (one.effect.getTiming().iterations === Infinity) one.cancel();
+})`;
+
 export function launchBrowser(): Promise<Browser> {
   return chromium.launch({
-    executablePath: CHROMIUM,
+    executablePath: isTest && existsSync(HEADLESS_SHELL) ? HEADLESS_SHELL : CHROMIUM,
     args: [
       // Chromium does not run as root with its sandbox, and test machines often are root.
       ...(process.getuid?.() === 0 ? ['--no-sandbox'] : []),
       '--disable-gpu',
+      // The headless shell does not take it from the system, as the whole browser does.
+      '--font-render-hinting=slight',
       '--disable-quic',
       '--no-first-run',
       '--disable-background-networking',
@@ -46,6 +57,7 @@ export async function openConsole(
   const { width, height, stillAtUnixMs, ...others } = look;
   const context = await browser.newContext({ viewport: { width, height }, ...others });
   if (stillAtUnixMs !== undefined) await context.clock.setFixedTime(stillAtUnixMs);
+  if (isTest) await context.addInitScript(STOP_SPINNERS);
   const page = await context.newPage();
   const complaints: string[] = [];
   page.on('pageerror', (error) => complaints.push(error.message));
@@ -69,10 +81,20 @@ export async function openTab(page: Page, name: string): Promise<void> {
 }
 
 /** What axe has against the page as it is now, or against a part of it. */
-export async function axeFinds(page: Page, within = ':root'): Promise<string[]> {
+export async function axeFinds(page: Page, within = ':root', runOnly?: readonly string[]): Promise<string[]> {
   await page.emulateMedia({ reducedMotion: 'reduce' });
   if (await page.evaluate("!('axe' in window)"))
     await page.evaluate(readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'));
-  const said = `axe.run('${within}').then((r) => r.violations.map((v) => v.id + ": " + v.nodes[0].html))`;
+  const options = JSON.stringify({ resultTypes: ['violations'], runOnly });
+  const said = `axe.run('${within}', ${options}).then((r) => r.violations.map((v) => v.id + ": " + v.nodes[0].html))`;
   return (await page.evaluate(said)) as string[];
+}
+
+/** The themes differ only in their colours, so the second one gets only the rules about those. */
+export async function axeFindsInBothThemes(page: Page, within = ':root'): Promise<string[]> {
+  await page.emulateMedia({ colorScheme: 'dark' });
+  const dark = await axeFinds(page, within);
+  await page.emulateMedia({ colorScheme: 'light' });
+  const light = await axeFinds(page, within, ['color-contrast', 'link-in-text-block']);
+  return [...dark.map((one) => `dark, ${one}`), ...light.map((one) => `light, ${one}`)];
 }

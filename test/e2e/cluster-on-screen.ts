@@ -1,12 +1,12 @@
 /** A cluster of three nodes as a person works with it in the console, whatever shell the page is in. */
 import type { Locator, Page } from 'playwright-core';
 import { expect } from 'vitest';
-import { openTab } from './browser.ts';
+import { openTab, STOP_SPINNERS } from './browser.ts';
 
 export const nodeNames = ['node-1', 'node-2', 'node-3'] as const;
 export type NodeName = (typeof nodeNames)[number];
 
-const PATIENCE = { timeout: 30_000 };
+const PATIENCE = { timeout: 30_000, interval: 200 };
 
 export class ClusterOnScreen {
   readonly #page: Page;
@@ -23,9 +23,15 @@ export class ClusterOnScreen {
     return openTab(this.#page, tab);
   }
 
+  async beginTrial(): Promise<void> {
+    await this.at('try-it').waitFor();
+    await this.#page.evaluate(STOP_SPINNERS);
+    await this.at('try-it').click();
+  }
+
   /** From the empty state to the cluster's screen, which opens with a load. That is switched off. */
   async tryIt(): Promise<void> {
-    await this.at('try-it').click();
+    await this.beginTrial();
     // Uploads take their time on a busy machine.
     await this.at('trial-steps').waitFor({ timeout: 150_000 });
     const headline = () => this.at('health-headline').innerText();

@@ -12,12 +12,12 @@ import { AlarmRequest_AlarmAction, AlarmType } from '../../cluster-node/contract
 import type { EtcdClient } from '../../electron/engine/etcd/client.ts';
 import { isBuilt, type RunningCommand, startSynod } from '../demo/synod.ts';
 import { expectQuick } from '../fixtures/measured.ts';
-import { axeFinds, type ConsolePage, hasChromium, launchBrowser, openConsole } from './browser.ts';
+import { axeFindsInBothThemes, type ConsolePage, hasChromium, launchBrowser, openConsole } from './browser.ts';
 import { ClusterOnScreen, type NodeName, nodeNames } from './cluster-on-screen.ts';
 import { clientsOf, startWrites, type Writes } from './writes.ts';
 
 const runs = isBuilt && hasChromium;
-const PATIENCE = { timeout: 30_000 };
+const PATIENCE = { timeout: 30_000, interval: 200 };
 
 describe.skipIf(!runs)('the console', () => {
   const stateDir = mkdtempSync(join(tmpdir(), 'synod-e2e-'));
@@ -59,7 +59,7 @@ describe.skipIf(!runs)('the console', () => {
   it('shows the log moving under writes', async () => {
     const access = startSynod(['--state', stateDir, '--json', 'cluster', 'access']);
     reach = (await access.firstObject) as unknown as typeof reach;
-    writes = startWrites(reach);
+    writes = startWrites(reach, 60);
     await tab('Nodes').click();
     const before = await decided('node-1');
     for (const name of nodeNames) await expect.poll(() => decided(name), PATIENCE).toBeGreaterThan(before + 100);
@@ -150,10 +150,7 @@ describe.skipIf(!runs)('the console', () => {
     await shown(at('operation-tray'), /^$/);
     await at('finished-operations').click();
     await shown(at('operation-tray'), new RegExp(`Stop ${second} on demo`));
-    for (const colorScheme of ['dark', 'light'] as const) {
-      await console.page.emulateMedia({ colorScheme });
-      expect(await axeFinds(console.page), colorScheme).toEqual([]);
-    }
+    expect(await axeFindsInBothThemes(console.page)).toEqual([]);
     await at('finished-operations').click();
     await at('outage-end').click();
     await shown(at('preview-run'), new RegExp(`^Start ${first} and ${second}$`));
@@ -289,12 +286,7 @@ describe.skipIf(!runs)('the console', () => {
 
   it('has no axe violation on any screen, dark or light', async () => {
     const { page } = console;
-    const expectNone = async (screen: string) => {
-      for (const colorScheme of ['dark', 'light'] as const) {
-        await page.emulateMedia({ colorScheme });
-        expect(await axeFinds(page), `${screen}, ${colorScheme}`).toEqual([]);
-      }
-    };
+    const expectNone = async (screen: string) => expect(await axeFindsInBothThemes(page), screen).toEqual([]);
     await tab('Fleet').first().click();
     await expectNone('Fleet');
     await at('cluster-card').click();

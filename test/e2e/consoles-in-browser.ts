@@ -57,7 +57,9 @@ export class ConsoleInBrowser {
   /** Waits for the end of the operation within `where`, which must be a good one. */
   async succeeds(where: Locator, patienceMs = 60_000): Promise<void> {
     const state = where.getByTestId('operation-state');
-    await expect.poll(() => state.innerText(), { timeout: patienceMs }).toMatch(/succeeded|failed|unknown/);
+    await expect
+      .poll(() => state.innerText(), { timeout: patienceMs, interval: 200 })
+      .toMatch(/succeeded|failed|unknown/);
     expect(await state.innerText(), await where.innerText()).toBe('succeeded');
   }
 

@@ -12,6 +12,8 @@ import { readBundle } from '../../electron/contract/bundle.ts';
 import type { Incident, Note } from '../../electron/contract/incidents.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
+import { labDown } from '../../electron/engine/lab/lab.ts';
+import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
 import { isBuilt, type RunningCommand, startSynod } from '../demo/synod.ts';
 import {
   buildResources,
@@ -22,12 +24,14 @@ import {
   succeeded,
   withSmallRuntime,
 } from '../engine/engine-under-test.ts';
+import { lightCommand, slowTimeouts } from '../fixtures/light.ts';
 import { until } from '../fixtures/until.ts';
+import { Synod } from '../released/synod.ts';
 import { axeFinds, hasChromium, launchBrowser, openConsole, openTab } from './browser.ts';
 import { ConsoleInBrowser } from './consoles-in-browser.ts';
 
 const runs = isBuilt && hasChromium;
-const PATIENCE = { timeout: 60_000 };
+const PATIENCE = { timeout: 60_000, interval: 200 };
 const [KEY, VALUE] = ['customers/acme', 'a-value-that-stays-home'];
 const PREFIX = 'customers/';
 const NOTE = '<b>paged</b> here';
@@ -36,6 +40,7 @@ const OUTAGE_MS = 8000;
 describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_000 }, () => {
   const stateDir = makeStateDir();
   const saved = join(stateDir, 'saved.incident');
+  const commands = new Synod(lightCommand, stateDir, stateDir);
   let resources: EngineResources;
   let under: EngineUnderTest | null = null;
   let cluster: ClusterView;
@@ -46,9 +51,9 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
   let drawn: string[];
 
   async function synod(...words: string[]) {
-    const command = startSynod(['--state', stateDir, '--json', 'incident', ...words]);
-    expect(await command.exited, command.said()).toBe(0);
-    return command.firstObject;
+    const { exitCode, stdout, stderr } = await commands.callQuickly(['--json', ...words]);
+    expect(exitCode, stderr).toBe(0);
+    return JSON.parse(stdout) as Record<string, unknown>;
   }
   async function closeEngine(): Promise<void> {
     await screen?.close();
@@ -68,7 +73,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
   beforeAll(async () => {
     const build = join(stateDir, 'build');
     resources = withSmallRuntime(await buildResources(build), build);
-    under = await startEngine(stateDir, resources);
+    under = await startEngine(stateDir, resources, slowTimeouts);
     const { client } = under;
     await succeeded(client, (await client.lab.tryIt({ nodes: 3 })).operationId);
     await client.incidents.setThresholds({ lastsSeconds: 2 });
@@ -99,6 +104,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
   }, 180_000);
 
   afterAll(async () => {
+    commands.close();
     viewer?.process.kill('SIGINT');
     await closeEngine();
     await browser?.close();
@@ -119,10 +125,10 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
       kind === 'writesStopped' && beganAtUnixMs < stoppedAtUnixMs + OUTAGE_MS && (endedAtUnixMs ?? 0) > stoppedAtUnixMs;
     outage = await until(
       'it is listed as ended',
-      async () => ((await synod('list'))['incidents'] as Incident[]).find(isIt),
+      async () => ((await synod('incident', 'list'))['incidents'] as Incident[]).find(isIt),
       120_000,
     );
-    under = await startEngine(stateDir, resources);
+    under = await startEngine(stateDir, resources, slowTimeouts);
     const { incidents } = under.client;
     const news = async () => (await incidents.takeNews()).filter(({ incidentId }) => incidentId === outage.incidentId);
     expect([(await news()).length, (await news()).length]).toEqual([1, 0]);
@@ -210,16 +216,22 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
   });
 
   it('is shown and exported on the command line, without secrets, values, keys or addresses', async () => {
-    const { note } = (await synod('note', 'a mistake', '--at', new Date(outage.beganAtUnixMs).toISOString())) as {
+    const { note } = (await synod(
+      'incident',
+      'note',
+      'a mistake',
+      '--at',
+      new Date(outage.beganAtUnixMs).toISOString(),
+    )) as {
       note: Note;
     };
-    await synod('remove-note', note.noteId);
-    expect(await synod('show', String(outage.incidentId))).toMatchObject({
+    await synod('incident', 'remove-note', note.noteId);
+    expect(await synod('incident', 'show', String(outage.incidentId))).toMatchObject({
       notes: [{ text: NOTE }],
       explanation: { verdict: 'explained' },
     });
     const file = join(stateDir, 'public.incident');
-    await synod('export', '--from', '1h', '--out', file, '--replace-addresses');
+    await synod('incident', 'export', '--from', '1h', '--out', file, '--replace-addresses');
     const { attachments } = await readBundle(new Blob([readFileSync(file)]));
     const ofNode = ['Configuration', 'Data folder', 'Recording'].map((part) => `${part} of node-3`);
     expect(attachments.map(({ name }) => name)).toEqual(expect.arrayContaining(['Versions', 'Plan', ...ofNode]));
@@ -234,20 +246,19 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
 
   it('becomes a drill on the command line', async () => {
     const file = join(stateDir, 'drill.yaml');
-    await synod('drill', String(outage.incidentId), '--out', file);
+    await synod('incident', 'drill', String(outage.incidentId), '--out', file);
     expect(readFileSync(file, 'utf8')).toMatch(/- pause: node-[23]/);
   });
 
   it('leaves the command line able to say who called before it', async () => {
-    const command = startSynod(['--state', stateDir, '--json', 'clients', '--from', '1h']);
-    expect(await command.exited, command.said()).toBe(0);
-    expect(await command.firstObject).toMatchObject({
+    expect(await synod('clients', '--from', '1h')).toMatchObject({
       clients: expect.arrayContaining([expect.objectContaining({ certificate: 'synod:console' })]),
       prefixes: expect.arrayContaining([expect.objectContaining({ prefix: PREFIX })]),
     });
   });
 
   it('has the same charts where there is no fleet, and offers no change', async () => {
+    await labDown(labRootFor(stateDir));
     const elsewhere = join(stateDir, 'elsewhere');
     viewer = startSynod(['--state', elsewhere, '--json', 'incident', 'open', saved]);
     const { url } = (await viewer.firstObject) as { url: string };

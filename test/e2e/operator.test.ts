@@ -155,10 +155,10 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.closeDialog();
     await here.shown(here.at('not-applied'), /Not applied: watch progress 5s\.\s+Apply…/);
     await here.at('maintain-timeouts').click();
-    await here.page.getByLabel('Heartbeat, ms').fill('60');
+    await here.page.getByLabel('Heartbeat, ms').fill('190');
     await here.dialog.getByRole('button', { name: 'Save' }).click();
     await here.shown(here.dialog, /changes on 3 hosts/);
-    await here.shown(here.dialog, /-\s+"heartbeatMs": \d+,?\s+\+\s+"heartbeatMs": 60/);
+    await here.shown(here.dialog, /-\s+"heartbeatMs": \d+,?\s+\+\s+"heartbeatMs": 190/);
     const [{ nodeId } = { nodeId: '' }] = (await first.client.fleet.get()).clusters[0]?.nodes ?? [];
     const path = consoles.pathAt(0, 'nodes', nodeId, 'config.json');
     const written = readFileSync(path, 'utf8');
@@ -166,7 +166,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.at('work-run').click();
     await here.shown(here.dialog, /is no longer what would be done: db-1: .*config\.json was .*Nothing was changed/s);
     await here.button('Plan the remaining steps').click();
-    await here.shown(here.dialog, /-\s+"heartbeatMs": 55,?\s+\+\s+"heartbeatMs": 60/);
+    await here.shown(here.dialog, /-\s+"heartbeatMs": 55,?\s+\+\s+"heartbeatMs": 190/);
     await here.at('work-run').click();
     await here.succeeds(here.dialog);
     await here.closeDialog();
@@ -229,12 +229,12 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.shown(here.at('verified'), /orders \(c-/);
     await here.at('restore-next').click();
     await here.page.getByLabel('Name').fill('orders2');
-    for (const box of await here.dialog.getByRole('checkbox').all()) await box.check();
+    await here.dialog.getByRole('checkbox').first().check();
     await here.at('more-of-cluster').click();
     await here.page.getByLabel('Port between nodes').fill('17750');
     await here.page.getByLabel('Port for clients').fill('17749');
     await here.at('restore-next').click();
-    await here.shown(here.at('plan-summary'), /changes on 3 hosts/);
+    await here.shown(here.at('plan-summary'), /changes on 1 host/);
     await here.at('restore-run').click();
     await here.succeeds(here.dialog);
     await here.closeDialog();

@@ -29,6 +29,15 @@ const REWRITTEN_AFTER_MS = 3000;
 const GALLERY_HEIGHT = 1700;
 const AT = Date.UTC(2026, 0, 2, 14, 30, 5);
 
+/** Waits for ten frames without a change, or sixty in all. A picture of a page that is still loading is costly and useless. */
+const AT_REST = `(async () => {
+  let quiet = 0;
+  const observer = new MutationObserver(() => (quiet = 0));
+  observer.observe(document.body, { childList: true, subtree: true });
+  for (let frame = 0; frame < 60 && quiet++ < 10; frame++) await new Promise(requestAnimationFrame);
+  observer.disconnect();
+})()`;
+
 /** Each screen in both themes and at both widths, but not in all four pairs of them. */
 const looks = [
   { colorScheme: 'dark', width: 1280 },
@@ -70,6 +79,8 @@ describe.skipIf(!hasChromium || !existsSync(join(app, 'index.html')))('each scre
     const look = { colorScheme, width, height: 900, timezoneId: 'UTC', stillAtUnixMs: AT };
     const { page, context } = await openConsole(browser, engine.url, look);
     await page.emulateMedia({ reducedMotion: 'reduce' });
+    // The headless shell denies notifications before anybody has asked.
+    await page.evaluate("void Object.defineProperty(Notification, 'permission', { value: 'default' })");
     const isOther = others.some((other) => other.width === width && other.colorScheme === colorScheme);
     for (const screen of isOther ? ['gallery'] : screens) {
       await page.setViewportSize({ width, height: screen === 'gallery' ? GALLERY_HEIGHT : 900 });
@@ -90,27 +101,28 @@ async function expectSame(page: Page, name: string): Promise<void> {
     await page.waitForTimeout(REWRITTEN_AFTER_MS);
     return writeFileSync(path, await take());
   }
-  const before = PNG.sync.read(readFileSync(path));
+  const before = readFileSync(path);
   const endMs = performance.now() + SAME_WITHIN_MS;
-  let seen = await take();
-  let { ratio, marked } = compare(before, seen);
-  while (ratio > DIFFERENT_RATIO && performance.now() < endMs) {
+  let seen: Buffer;
+  let ratio: number;
+  do {
+    await page.evaluate(AT_REST);
     seen = await take();
-    ({ ratio, marked } = compare(before, seen));
-  }
+    ratio = seen.equals(before) ? 0 : differentRatio(before, seen);
+  } while (ratio > DIFFERENT_RATIO && performance.now() < endMs);
   if (ratio <= DIFFERENT_RATIO) return;
   const kept = mkdtempSync(join(tmpdir(), 'synod-pictures-'));
+  const marked = PNG.sync.read(before);
+  differentRatio(before, seen, marked);
   writeFileSync(join(kept, 'seen.png'), seen);
   writeFileSync(join(kept, 'differences.png'), PNG.sync.write(marked));
   expect(ratio, `see ${kept} beside ${path}`).toBeLessThanOrEqual(DIFFERENT_RATIO);
 }
 
-/** `marked`: a picture that shows where. Of another size is altogether different. */
-function compare(one: PNG, after: Buffer): { ratio: number; marked: PNG } {
+/** `marked` gets a picture that shows where. Of another size is altogether different. */
+function differentRatio(before: Buffer, after: Buffer, marked?: PNG): number {
+  const { width, height, data } = PNG.sync.read(before);
   const other = PNG.sync.read(after);
-  const { width, height } = one;
-  if (width !== other.width || height !== other.height) return { ratio: 1, marked: other };
-  const marked = new PNG({ width, height });
-  const pixels = pixelmatch(one.data, other.data, marked.data, width, height);
-  return { ratio: pixels / (width * height), marked };
+  if (width !== other.width || height !== other.height) return 1;
+  return pixelmatch(data, other.data, marked?.data, width, height) / (width * height);
 }

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterTabs, tabNames } from '../../app/route/route.ts';
 import { root } from '../demo/synod.ts';
 import { serveFakeEngine } from '../fixtures/fake-engine/serve.ts';
-import { axeFinds, type ConsolePage, hasChromium, launchBrowser, openConsole } from './browser.ts';
+import { axeFindsInBothThemes, type ConsolePage, hasChromium, launchBrowser, openConsole } from './browser.ts';
 
 const app = join(root, 'dist/app');
 const runs = hasChromium && existsSync(join(app, 'index.html'));
@@ -356,10 +356,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     for (const [name, open] of Object.entries(openings)) {
       await open();
       await popups().first().waitFor(PATIENCE);
-      for (const colorScheme of ['dark', 'light'] as const) {
-        await page.emulateMedia({ colorScheme });
-        expect(await axeFinds(page, '[role=dialog], [role=menu]'), `${name}, ${colorScheme}`).toEqual([]);
-      }
+      expect(await axeFindsInBothThemes(page, '[role=dialog], [role=menu]'), name).toEqual([]);
       await closePopup();
     }
     expect(opened.complaints).toEqual([]);

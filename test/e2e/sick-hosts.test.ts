@@ -1,34 +1,28 @@
 /** What the console says of hosts that are not well: made-up ones, judged by the engine's own rules. */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { root } from '../demo/synod.ts';
+import { serveFakeEngine } from '../fixtures/fake-engine/serve.ts';
 import { axeFinds, type ConsolePage, hasChromium, launchBrowser, openConsole } from './browser.ts';
 
 const runs = hasChromium && existsSync(join(root, 'dist/app/index.html'));
 const PATIENCE = { timeout: 20_000 };
 
 describe.skipIf(!runs)('hosts that are not well', { timeout: 60_000 }, () => {
-  let engine: ChildProcess;
+  let engine: Awaited<ReturnType<typeof serveFakeEngine>>;
   let browser: Browser;
   let opened: ConsolePage;
 
   beforeAll(async () => {
-    engine = spawn(process.execPath, ['test/fixtures/fake-engine/main.ts', '--port', '0', '--scenario', 'sick'], {
-      cwd: root,
-      stdio: ['ignore', 'pipe', 'inherit'],
-    });
-    const [said] = (await once(engine.stdout as NonNullable<typeof engine.stdout>, 'data')) as [Buffer];
+    engine = await serveFakeEngine({ app: join(root, 'dist/app'), port: 0, scenario: 'sick' });
     browser = await launchBrowser();
-    const url = /http:\S+/.exec(String(said))?.[0] ?? '';
-    opened = await openConsole(browser, url, { colorScheme: 'dark', width: 1280, height: 900 });
+    opened = await openConsole(browser, engine.url, { colorScheme: 'dark', width: 1280, height: 900 });
   });
   afterAll(async () => {
     await browser?.close();
-    engine?.kill();
+    await engine?.close();
   });
 
   const at = (id: string) => opened.page.getByTestId(id);

@@ -22,10 +22,10 @@ export function clientsOf({ endpoints, tls: files }: Reach): EtcdClient[] {
   return urls.map((endpoint) => new EtcdClient({ endpoint, tls }, { callMs: 2000, connectMs: 1000 }));
 }
 
-export function startWrites(reach: Reach): Writes {
+export function startWrites(reach: Reach, pauseMs = 20): Writes {
   const clients = clientsOf(reach);
   const entryOf = (worker: number, sequence: number) => [`load/${worker}/${sequence}`, 'x'.repeat(64)] as const;
-  const writer = new Writer(clients, { pauseMs: 20, entryOf }).start(clients.length);
+  const writer = new Writer(clients, { pauseMs, entryOf }).start(clients.length);
   return {
     acknowledged: () => writer.acknowledged.size,
     stop: async () => {
