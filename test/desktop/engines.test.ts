@@ -10,7 +10,7 @@ import { asOrdinaryUser } from './ordinary-user.ts';
 import { checkoutFor, Desk, type RunningApp, startFromCheckout, whatIsMissing } from './real-electron.ts';
 
 const obstacle = whatIsMissing();
-const PATIENCE = { timeout: 30_000 };
+const PATIENCE = { timeout: 30_000, interval: 200 };
 
 describe.skipIf(obstacle !== '')('the desktop application beside other programs', { timeout: 180_000 }, () => {
   let desk: Desk;
@@ -36,31 +36,25 @@ describe.skipIf(obstacle !== '')('the desktop application beside other programs'
     return spawn(program, command, { env: desk.env, cwd: desk.home, stdio: ['ignore', 'pipe', 'ignore'] });
   }
 
-  it('joins the engine that runs, and has one of its own when that ends', async () => {
+  it('joins the engine that runs, has one of its own when that ends, and closes that in order at Ctrl-C', async () => {
     const serve = synod('--json', 'serve');
     await once(serve.stdout as NodeJS.ReadableStream, 'data');
     running = await startFromCheckout(desk, checkout);
-    const { page } = running;
+    const { app, page } = running;
     await page.getByRole('link', { name: 'Settings' }).click(PATIENCE);
     await page.getByText('synod --json serve').waitFor(PATIENCE);
     serve.kill();
     await page.getByText('the desktop application').first().waitFor(PATIENCE);
     await expect.poll(() => page.getByTestId('connection-lost').count(), PATIENCE).toBe(0);
+    const closed = app.waitForEvent('close', PATIENCE);
+    // As a terminal does: to each process of the application.
+    process.kill(-(app.process().pid as number), 'SIGINT');
+    await closed;
+    running = null;
+    expect(readdirSync(join(desk.home, '.local/state/synod')).filter((name) => /-wal$|\.sock$/.test(name))).toEqual([]);
   });
 
-  it('waits for an engine that is frozen, and tries again when told to', async () => {
-    const serve = synod('--json', 'serve');
-    await once(serve.stdout as NodeJS.ReadableStream, 'data');
-    serve.kill('SIGSTOP');
-    running = await startFromCheckout(desk, checkout);
-    const asked = await answerDialogs(running.app, ['Try again']);
-    await expect.poll(() => asked.jsonValue(), PATIENCE).toEqual([expect.stringMatching(/does not answer/)]);
-    serve.kill('SIGCONT');
-    await running.page.getByTestId('try-it').waitFor(PATIENCE);
-    serve.kill();
-  });
-
-  it('ends when told to while it waits for a frozen engine', async () => {
+  it('waits for an engine that is frozen, and ends or tries again when told to', async () => {
     const serve = synod('--json', 'serve');
     await once(serve.stdout as NodeJS.ReadableStream, 'data');
     serve.kill('SIGSTOP');
@@ -68,18 +62,14 @@ describe.skipIf(obstacle !== '')('the desktop application beside other programs'
     const closed = app.waitForEvent('close', PATIENCE);
     await app.evaluate((electron) => electron.app.quit());
     await closed;
-    serve.kill('SIGCONT');
-    serve.kill();
-  });
 
-  it('closes its engine in order at Ctrl-C', async () => {
-    const { app, page } = await startFromCheckout(desk, checkout);
-    await page.getByTestId('try-it').waitFor(PATIENCE);
-    const closed = app.waitForEvent('close', PATIENCE);
-    // As a terminal does: to each process of the application.
-    process.kill(-(app.process().pid as number), 'SIGINT');
-    await closed;
-    expect(readdirSync(join(desk.home, '.local/state/synod')).filter((name) => /-wal$|\.sock$/.test(name))).toEqual([]);
+    running = await startFromCheckout(desk, checkout);
+    const asked = await answerDialogs(running.app, ['Try again']);
+    await expect.poll(() => asked.jsonValue(), PATIENCE).toEqual([expect.stringMatching(/does not answer/)]);
+    serve.kill('SIGCONT');
+    await running.page.getByTestId('try-it').waitFor(PATIENCE);
+    serve.kill();
+    await once(serve, 'exit');
   });
 
   it('says before it ends what keeps running, and removes the trial when told to', async () => {
@@ -88,7 +78,7 @@ describe.skipIf(obstacle !== '')('the desktop application beside other programs'
     const asked = await answerDialogs(app, ['Stay', 'Cancel', 'Remove it and quit']);
     const quit = () => app.evaluate((electron) => electron.app.quit());
     const cluster = new ClusterOnScreen(page);
-    await page.getByTestId('try-it').click(PATIENCE);
+    await cluster.beginTrial();
     await page.getByTestId('cluster-card').waitFor(PATIENCE);
     await quit();
     await expect.poll(() => asked.jsonValue(), PATIENCE).toEqual([expect.stringMatching(/is still running/)]);

@@ -14,7 +14,7 @@ describe.skipIf(obstacle !== '')('on a display without a graphics driver', () =>
   let electron = '';
   beforeAll(async () => {
     desk = await Desk.open();
-    ({ appDir, electron } = checkoutFor(desk));
+    ({ appDir, electron } = checkoutFor(desk, 'light'));
   });
   afterAll(() => desk?.close());
 
@@ -32,7 +32,7 @@ describe.skipIf(obstacle !== '')('on a display without a graphics driver', () =>
     rmSync(join(desk.home, '.cache'), { recursive: true, force: true });
     desk.env['ELECTRON_OVERRIDE_DIST_PATH'] = electron;
     const node = join(appDir, `node_modules/node-linux-${process.arch}/bin/node`);
-    const demo = desk.start(node, [join(appDir, 'dist/cli/synod.js'), 'demo']);
+    const demo = desk.start(node, [join(appDir, 'dist/cli/synod.js'), 'demo', '--nodes', '1']);
     let said = '';
     demo.stderr?.on('data', (text: Buffer) => (said += text.toString()));
     const shown = () =>

@@ -3,9 +3,11 @@
  * `nobody` where that is root. What that user must read may lie in folders that are root's own, so it is linked elsewhere.
  */
 import { execFileSync } from 'node:child_process';
-import { chmodSync, chownSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
+import { dist, root, warmStart } from '../fixtures/built.ts';
+import { lightDist, writeSmallRuntime } from '../fixtures/light.ts';
 
 const isRoot = process.getuid?.() === 0;
 /** Debian's `nobody`, whose group is `nogroup`. */
@@ -44,4 +46,19 @@ export function linkedInto(folder: string, path: string, name = basename(path)):
     execFileSync('cp', ['-a', path, to]);
   }
   return to;
+}
+
+/** Puts the build into `folder`, where the ordinary user can run it. `light`: that of light.ts. */
+export function linkBuild(folder: string, build: 'light' | 'shipped'): void {
+  const runtime = `node_modules/node-linux-${process.arch}`;
+  for (const part of ['package.json', runtime]) linkedInto(folder, join(root, part), part);
+  linkedInto(folder, build === 'light' ? lightDist : dist, 'dist');
+  if (build === 'shipped') return;
+  // The launcher keeps compiled code there, too.
+  const code = join(folder, 'node_modules/.cache');
+  const script = join(folder, 'dist/runtime/bin/node');
+  // It is a hard link.
+  rmSync(script);
+  writeSmallRuntime(script, { node: join(folder, runtime, 'bin/node'), preload: linkedInto(folder, warmStart), code });
+  if (isRoot) chownSync(code, NOBODY, NOBODY);
 }

@@ -7,7 +7,7 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { _electron, type ElectronApplication, type Page } from 'playwright-core';
 import { isBuilt, root } from '../demo/synod.ts';
-import { asOrdinaryUser, linkedInto, ownFolder, startScript } from './ordinary-user.ts';
+import { asOrdinaryUser, linkBuild, linkedInto, ownFolder, startScript } from './ordinary-user.ts';
 
 const dist = process.env['ELECTRON_OVERRIDE_DIST_PATH'] ?? join(root, 'node_modules/electron/dist');
 const hasElectron = existsSync(join(dist, 'electron'));
@@ -84,10 +84,9 @@ export interface RunningApp {
 }
 
 /** The checkout's build, where an ordinary user can read it. */
-export function checkoutFor(desk: Desk): { appDir: string; electron: string } {
+export function checkoutFor(desk: Desk, build: 'light' | 'shipped' = 'shipped'): { appDir: string; electron: string } {
   const appDir = join(desk.home, 'checkout');
-  for (const part of ['package.json', 'dist', `node_modules/node-linux-${process.arch}`])
-    linkedInto(appDir, join(root, part), part);
+  linkBuild(appDir, build);
   return { appDir, electron: linkedInto(desk.home, electronDist, 'electron') };
 }
 

@@ -15,7 +15,7 @@ import { asOrdinaryUser } from './ordinary-user.ts';
 import { checkoutFor, Desk, type RunningApp, startFromCheckout, whatIsMissing } from './real-electron.ts';
 
 const obstacle = whatIsMissing({ 'no etcdctl': existsSync(ETCDCTL) });
-const PATIENCE = { timeout: 30_000 };
+const PATIENCE = { timeout: 30_000, interval: 200 };
 const PASSWORD = 'correct horse battery';
 
 describe.skipIf(obstacle !== '')('the whole job in the desktop application', { timeout: 120_000 }, () => {
@@ -61,7 +61,7 @@ describe.skipIf(obstacle !== '')('the whole job in the desktop application', { t
 
   beforeAll(async () => {
     desk = await Desk.open({ width: 1366, height: 900 });
-    const checkout = checkoutFor(desk);
+    const checkout = checkoutFor(desk, 'light');
     ({ appDir } = checkout);
     running = await startFromCheckout(desk, checkout);
     ({ page } = running);
@@ -188,7 +188,9 @@ describe.skipIf(obstacle !== '')('the whole job in the desktop application', { t
     await shown(here.at('drill-save'), /Saved/);
     await here.at('drill-run').click();
     await here.at('preview-run').click();
-    await expect.poll(() => here.at('drill-verdict').innerText(), { timeout: 90_000 }).toMatch(/^Passed/);
+    await expect
+      .poll(() => here.at('drill-verdict').innerText(), { timeout: 90_000, interval: 500 })
+      .toMatch(/^Passed/);
     expect(await synod('drill list')).toMatch(/^mine\b/m);
   });
 
