@@ -1,8 +1,8 @@
-/** The command line without a running engine: each command is an engine of its own, and the state folder is all they share. */
+/** The command line, mostly without a running engine: then each command is an engine of its own, and the state folder is all they share. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { SlotDetail } from '../../electron/contract/slots.ts';
 import { labStatus } from '../../electron/engine/lab/lab.ts';
 import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
@@ -31,6 +31,16 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
   }
   const leaderOf = (cluster: ClusterStatus) =>
     cluster.nodes.find((node) => node.nodeId === cluster.leader?.nodeId)?.name;
+
+  /** For tests of what commands say. They join this engine instead of each connecting to the hosts. */
+  async function openConsole(): Promise<void> {
+    const serving = startSynod(['--state', stateDir, '--json', 'serve']);
+    onTestFinished(async () => {
+      serving.process.kill('SIGINT');
+      await serving.exited;
+    });
+    await serving.firstObject;
+  }
 
   afterAll(async () => {
     await synod('lab', 'down', '--confirm', 'lab');
@@ -75,6 +85,7 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
   }, 90_000);
 
   it('slows the links of a named partition', async () => {
+    await openConsole();
     await succeeds('fault', 'inject', 'slow-links', '--partition', 'chain', '--delay', '5', '--yes');
     const [slow] = (await succeeds('fault', 'list'))['faults'] as unknown[];
     expect(slow).toMatchObject({ title: 'node-1 → node-3, node-3 → node-1 (slow links, 5 ms)' });
@@ -93,6 +104,7 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
 
   it('writes, reads and deletes a key, and overwrites only what was seen', async () => {
     const written = await succeeds('kv', 'put', 'config/motd', 'hello', '--why', 'ticket 4711');
+    await openConsole();
     const revision = Number(written['revision']);
     const next = (words: string) => expect.stringContaining(`synod --state ${stateDir} --json kv ${words}`) as string;
     expect((await synod('kv', 'put', 'config/motd', 'again')).result).toMatchObject({
@@ -207,18 +219,16 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
       },
     });
     expect(await interrupted()).toMatchObject(error(/^"Restart orders.*" was stopped/, 'cluster restart orders'));
-    const serving = startSynod(['--state', stateDir, '--json', 'serve']);
-    await serving.firstObject;
+    await openConsole();
     expect(await interrupted()).toMatchObject(error(/continues in the running console/, 'cluster stop-operation c-'));
     const stop = () => succeeds('cluster', 'stop-operation', 'orders');
     expect(await stop()).toMatchObject({ operation: { kind: 'clusterRestart', state: 'unknown' } });
     expect(await stop()).toMatchObject({ operation: null });
     await succeeds('cluster', 'restart', 'orders');
-    serving.process.kill('SIGINT');
-    await serving.exited;
   }, 90_000);
 
   it('tells wrong use from failure, and names what there is', async () => {
+    await openConsole();
     for (const args of [
       ['cluster', 'destroy', 'orders'],
       ['failover', 'node-9'],

@@ -32,7 +32,7 @@ const ONLY_LOOPBACK = ['unshare', '-n', 'sh', '-c', 'ip link set lo up && exec "
 
 /** npm has no setting for it. At its level 9, packing a git clone with the runtime takes half a minute. */
 const QUICK_GZIP = `const zlib = require('node:zlib'), { Gzip } = zlib;
-  Object.defineProperty(zlib, 'Gzip', { value: function (options) { return new Gzip({ ...options, level: 1 }); } });`;
+  Object.defineProperty(zlib, 'Gzip', { value: function (options) { return new Gzip({ ...options, level: 0 }); } });`;
 
 export function emptyHome(): Installation {
   const home = ownFolder('synod-home-');
@@ -52,6 +52,7 @@ export function emptyHome(): Installation {
     npm_config_cache: cache,
     npm_config_prefix: prefix,
     npm_config_prefer_offline: 'true',
+    npm_config_audit: 'false',
   };
   return {
     home,

@@ -32,6 +32,10 @@ const START = `mkfifo address
   env -u DISPLAY -u WAYLAND_DISPLAY synod start > address &
   read url < address && node open.mjs "$url" && kill $! && wait $!`;
 
+const ONE_NODE = `trap 'synod lab down --yes >&2' EXIT
+  { synod lab up --hosts 1 && synod cluster create one --hosts host-1 && synod kv put greeting hello; } >&2 &&
+  synod kv get greeting`;
+
 async function timed(what: string, work: () => Promise<void>, home: string): Promise<void> {
   const beganMs = performance.now();
   await work();
@@ -65,11 +69,6 @@ describe.runIf(obstacle === '')('installed with npm', () => {
     place.remove();
     rmSync(packed, { recursive: true });
   });
-  const works = async () => {
-    const demo = await place.shell('synod demo --once --json --headless');
-    expect(demo.code, demo.stderr).toBe(0);
-    expect(JSON.parse(demo.stdout)).toMatchObject({ ok: true, writesLost: 0, residue: [] });
-  };
 
   it('from a package that was built here, and away again', async () => {
     const checkout = copyOfCheckout(join(packed, 'checkout'));
@@ -82,7 +81,9 @@ describe.runIf(obstacle === '')('installed with npm', () => {
       place.home,
     );
     expect(await place.shell('synod --version')).toMatchObject({ code: 0 });
-    await works();
+    const demo = await place.shell('synod demo --once --json --headless');
+    expect(demo.code, demo.stderr).toBe(0);
+    expect(JSON.parse(demo.stdout)).toMatchObject({ ok: true, writesLost: 0, residue: [] });
     expect((await place.shell('synod drill simulate chain --seed 1')).stdout).toContain('seed 1. Passed');
     writeFileSync(join(place.home, 'open.mjs'), OPEN_ADDRESS);
     const started = await place.shell(START);
@@ -110,6 +111,7 @@ describe.runIf(obstacle === '')('installed with npm', () => {
       place.home,
     );
     expect(lstatSync(join(place.home, 'npm/lib/node_modules/synod')).isDirectory()).toBe(true);
-    await works();
+    const served = await place.shell(ONE_NODE);
+    expect(served, served.stderr).toMatchObject({ code: 0, stdout: 'hello' });
   }, 1_800_000);
 });

@@ -1,6 +1,5 @@
-/** The main job without a person, as the README gives it. Figures are printed here and judged in benchmarks. */
+/** The main job without a person, as the README gives it. installed.test.ts runs it with the real runtime and the default timeouts. */
 import { describe, expect, it } from 'vitest';
-import { builtCommand } from '../fixtures/built.ts';
 import { RELEASES } from '../fixtures/released-bundle.ts';
 import { callNamed } from '../released/calls.ts';
 import { breaksSince } from '../released/recordings.ts';
@@ -8,7 +7,7 @@ import { isBuilt, startSynod } from './synod.ts';
 
 describe.skipIf(!isBuilt)('synod demo --headless --once --json', () => {
   it('provisions, fails over, survives a kill and a partition, loses nothing and leaves nothing', async () => {
-    const run = startSynod(['demo', '--headless', '--once', '--json'], {}, builtCommand);
+    const run = startSynod(['demo', '--headless', '--once', '--json']);
     const result = await run.firstObject;
     expect(await run.exited, run.said()).toBe(0);
     process.stdout.write(`${JSON.stringify(result)}\n`);

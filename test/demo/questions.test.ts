@@ -8,6 +8,8 @@ import { join } from 'node:path';
 import ssh2, { type AuthContext } from 'ssh2';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { connectToEngine } from '../../electron/serve/engine-socket.ts';
+import { lightCommand } from '../fixtures/light.ts';
+import { Synod } from '../released/synod.ts';
 import { type AskingHost, startAskingHost } from './asking-host.ts';
 import { type AtTerminal, CTRL_C, CTRL_D, CTRL_Z, type Ended, noTerminals, synodAtTerminal } from './at-terminal.ts';
 import { root, startSynod } from './synod.ts';
@@ -20,6 +22,16 @@ it.for(noTerminals === '' ? [] : [noTerminals])('skipped: %s', (_reason, { skip 
 describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
   let folder: string;
   let host: AskingHost | null;
+  let home: string;
+  let quick: Synod;
+  beforeAll(() => {
+    home = mkdtempSync(join(tmpdir(), 'sy-ask-'));
+    quick = new Synod(lightCommand, home);
+  });
+  afterAll(() => {
+    quick.close();
+    rmSync(home, { recursive: true });
+  });
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'sy-ask-'));
     host = null;
@@ -38,7 +50,8 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
   const synod = (...args: string[]) => synodAtTerminal(args, environment());
   /** What a command without a terminal says with --json. */
   async function asked(...args: string[]): Promise<Record<string, unknown>> {
-    return await startSynod(['--json', ...args], environment()).firstObject;
+    const { stdout } = await quick.callQuickly(['--state', join(folder, 'state'), '--json', ...args]);
+    return JSON.parse(stdout) as Record<string, unknown>;
   }
   const hostNames = async () => ((await asked('host', 'list'))['hosts'] as { name: string }[]).map(({ name }) => name);
 

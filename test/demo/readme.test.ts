@@ -2,24 +2,21 @@
  * The commands of the README, of the tutorial and of the concepts, copied from them, in an empty home as an ordinary user:
  * each ends with the exit code that is documented.
  */
-import { execFile } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
+import { once } from 'node:events';
 import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { HostView } from '../../electron/contract/model.ts';
-import { asOrdinaryUser, linkedInto, ownFolder } from '../desktop/ordinary-user.ts';
+import { asOrdinaryUser, linkBuild, linkedInto, ownFolder } from '../desktop/ordinary-user.ts';
 import { isBuilt, root } from './synod.ts';
 
-/** What runs an installed Synod. */
-const PARTS = [
-  'package.json',
-  'dist',
+const LAUNCHER = [
   'electron/build/installed.js',
   'electron/build/sources.js',
   'electron/cli/launch.js',
   'electron/cli/launcher-line.js',
-  `node_modules/node-linux-${process.arch}`,
 ];
 /** Hosts that the pages name: db1 to db4. */
 const HOSTS = 4;
@@ -44,18 +41,18 @@ describe.runIf(isBuilt)("the manual's commands", () => {
   const readme = commandsOf('README.md');
   // The tutorial creates and destroys its cluster with the README's commands. Its other commands run while that cluster serves.
   const tutorial = commandsOf('docs/start/tutorial.md').filter((command) => !readme.includes(command));
-  const commands = [
-    ...readme.flatMap((command) => (command.startsWith('synod cluster status') ? [command, ...tutorial] : [command])),
-    ...['concepts/changes', 'operating/console', 'concepts/cluster'].flatMap((page) => commandsOf(`docs/${page}.md`)),
-  ];
   let home: string;
+  const environment = () => ({ PATH: `${home}/bin:${process.env['PATH']}`, HOME: home, LANG: 'C.UTF-8' });
 
   function run(line: string, env: NodeJS.ProcessEnv = {}) {
     const [program, ...words] = [...asOrdinaryUser('sh'), '-c', line] as [string, ...string[]];
-    const own = { PATH: `${home}/bin:${process.env['PATH']}`, HOME: home, LANG: 'C.UTF-8', ...env };
     return new Promise<{ code: number; stdout: string; said: string }>((resolve) => {
-      execFile(program, words, { cwd: home, env: own, maxBuffer: 1e8 }, (error, stdout, stderr) =>
-        resolve({ code: error === null ? 0 : Number(error.code), stdout, said: `${line}\n${stdout}${stderr}` }),
+      execFile(
+        program,
+        words,
+        { cwd: home, env: { ...environment(), ...env }, maxBuffer: 1e8 },
+        (error, stdout, stderr) =>
+          resolve({ code: error === null ? 0 : Number(error.code), stdout, said: `${line}\n${stdout}${stderr}` }),
       );
     });
   }
@@ -69,12 +66,13 @@ describe.runIf(isBuilt)("the manual's commands", () => {
   async function passDrill(line: string): Promise<void> {
     await succeeds('synod cluster configure orders --heartbeat 200 --election-timeout 4000');
     await succeeds('synod cluster apply orders --yes');
-    expect(await succeeds(line)).toMatch(/pass/i);
+    expect(await succeeds(line)).toMatch(/\bPassed\b/);
   }
 
   beforeAll(async () => {
     home = ownFolder('sy-readme-');
-    for (const part of PARTS) linkedInto(join(home, 'installed'), join(root, part), part);
+    linkBuild(join(home, 'installed'), 'light');
+    for (const part of LAUNCHER) linkedInto(join(home, 'installed'), join(root, part), part);
     mkdirSync(join(home, 'bin'));
     symlinkSync(join(home, 'installed/electron/cli/launch.js'), join(home, 'bin/synod'));
     writeFileSync(join(home, 'orders.passphrase'), 'a long one, for a test\n');
@@ -85,7 +83,7 @@ describe.runIf(isBuilt)("the manual's commands", () => {
     rmSync(home, { recursive: true });
   }, 120_000);
 
-  it('end as documented', async () => {
+  async function follow(commands: readonly string[]): Promise<void> {
     const list = await succeeds('synod --json host list', { SYNOD_STATE: join(home, 'lab') });
     const { hosts } = JSON.parse(list) as { hosts: HostView[] };
     let planned = '';
@@ -105,15 +103,44 @@ describe.runIf(isBuilt)("the manual's commands", () => {
         planned = /--plan (\w+)/.exec(stdout)?.[1] ?? planned;
       }
     }
+  }
+
+  it('of README and tutorial end as documented, each with its own engine', async () => {
+    await follow(
+      readme.flatMap((command) => (command.startsWith('synod cluster status') ? [command, ...tutorial] : [command])),
+    );
+  }, 600_000);
+
+  it('of the concepts end as documented, beside an open console', async () => {
+    const [program, ...words] = asOrdinaryUser('synod');
+    const serving = spawn(program, [...words, 'serve'], {
+      cwd: home,
+      env: environment(),
+      stdio: ['ignore', 'pipe', 'ignore'],
+    });
+    const exited = once(serving, 'exit');
+    onTestFinished(async () => {
+      serving.kill();
+      await exited;
+    });
+    await Promise.race([once(serving.stdout, 'data'), exited]);
+    expect(serving.exitCode).toBeNull();
+    await follow(
+      ['concepts/changes', 'operating/console', 'concepts/cluster'].flatMap((page) => commandsOf(`docs/${page}.md`)),
+    );
   }, 600_000);
 });
 
 /** The hosts of the lab give no root, so that a cluster in the system's folders becomes one in the login's; and nobody is at a terminal. */
 function atHand(command: string, hash: string): string {
-  return command
-    .replace('4f1c…', hash)
-    .replace('--place system --data-dir /srv/data', '')
-    .replace('--out orders.keys', '--out orders.keys --passphrase-stdin < orders.passphrase');
+  return (
+    command
+      .replace('4f1c…', hash)
+      // Other tests' labs have the same addresses, and use the standard ports.
+      .replace('--hosts db1,db2,db3', '$& --peer-port 17612 --client-port 17611')
+      .replace('--place system --data-dir /srv/data', '')
+      .replace('--out orders.keys', '--out orders.keys --passphrase-stdin < orders.passphrase')
+  );
 }
 
 function withHost(command: string, { host, name, lab }: { host: HostView; name: string; lab: string }): string {

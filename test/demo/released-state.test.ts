@@ -1,9 +1,10 @@
 /** What the releases stored, on the operator's computer and on hosts, opens whole in this one. */
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { builtCommand } from '../fixtures/built.ts';
+import { copyWithSmallRuntime, lightCommand } from '../fixtures/light.ts';
 import { releasedCommand, hasReleased, PREVIOUS_RELEASE } from '../fixtures/released-bundle.ts';
 import { filledIn } from '../released/calls.ts';
 import { prepareFiles } from '../released/prepare.ts';
@@ -21,6 +22,8 @@ ca: issuing
 client-cas: [company/clients.pem]
 settings:
   quota: 1GiB
+  heartbeat: 200
+  election-timeout: 800
 backups:
   keep: 12h
   encrypt-to: [{recipient}]
@@ -80,7 +83,8 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
   }
 
   afterAll(async () => {
-    await run('lab down --yes');
+    for (const state of ['state', 'previous/state'])
+      if (existsSync(join(place, state, 'lab'))) await run('lab down --yes', undefined, state);
     rmSync(place, { recursive: true });
   }, 60_000);
 
@@ -88,26 +92,28 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
     place = mkdtempSync(join(tmpdir(), 'sy-rel-'));
     const backup = join(place, 'orders.backup');
     const released = releasedCommand();
-    await run('lab up --hosts 3', released);
-    copyState('previous/state');
+    await run('lab up --hosts 2', released);
     await run('cluster create orders --hosts host-1', released);
     await run(`kv put config/limits ${VALUE}`, released);
     await run(`cluster backup orders --to ${backup}`, released);
     copyState('before');
 
-    expect(await run('host list')).toMatch(/host-1.*host-2/);
-    expect(await run('audit')).toContain('config/limits');
-    expect(await run('kv get config/limits')).toContain(btoa(VALUE));
-    await run('cluster apply orders --yes');
-    await run('cluster plan orders');
-    expect(await run('kv get config/limits')).toContain(btoa(VALUE));
-    await run(`cluster restore ${backup} --name copy --hosts host-2`);
-    expect(await run('kv get config/limits --cluster copy')).toContain(btoa(VALUE));
+    await withConsole(builtCommand, place, async (call) => {
+      const today = async (line: string) => JSON.stringify(await call(line));
+      expect(await today('host list')).toMatch(/host-1.*host-2/);
+      expect(await today('audit')).toContain('config/limits');
+      expect(await today('kv get config/limits')).toContain(btoa(VALUE));
+      await call('cluster apply orders --yes');
+      await call('cluster plan orders');
+      expect(await today('kv get config/limits')).toContain(btoa(VALUE));
+      await call(`cluster restore ${backup} --name copy --hosts host-2`);
+      expect(await today('kv get config/limits --cluster copy')).toContain(btoa(VALUE));
+      await call('kv put config/since upgrade --cluster orders');
+    });
   });
 
   test('can be taken back by the release before, with what was written since', { timeout: 300_000 }, async () => {
     previous = releasedCommand(PREVIOUS_RELEASE);
-    await run('kv put config/since upgrade --cluster orders');
     // As in the runbook: that release may refuse the converted state folder, so it gets the copy.
     const back = (line: string) => run(line, previous, 'before');
     await back('cluster adopt --host host-1 --cluster orders --yes');
@@ -122,6 +128,11 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
     timeout: 300_000,
   }, async () => {
     const folder = join(place, 'previous');
+    // The tests above have upgraded hosts with the real runtime.
+    const light = copyWithSmallRuntime(join(previous, '../..'), join(folder, 'dist'));
+    writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
+    await run('lab down --yes');
+    await run('lab up --hosts 3', releasedCommand(), 'previous/state');
     const values = { folder, recipient: await prepareFiles(folder) };
     writeFileSync(join(folder, 'shop.yaml'), filledIn(SHOP, values));
     writeFileSync(join(folder, 'short.yaml'), 'name: short\nsteps:\n - wait: 100 ms\n');
@@ -132,13 +143,13 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
       return results;
     };
 
-    const stored = await withConsole(previous, folder, async (call) => {
+    const stored = await withConsole(light, folder, async (call) => {
       for (const line of WRITES) await call(line);
       writeFileSync(join(folder, 'written.yaml'), filledIn('{text}', await call('cluster file shop')));
       return readAll(call);
     });
 
-    await withConsole(builtCommand, folder, async (call) => {
+    await withConsole(lightCommand, folder, async (call) => {
       expect(await readAll(call)).toMatchObject(stored);
       expect(await call('cluster apply shop --yes')).toMatchObject({ operation: { state: 'succeeded' } });
       expect(await readAll(call)).toMatchObject(stored);
