@@ -29,11 +29,12 @@ describe.runIf(missing === null)('Patroni', { timeout: 400_000 }, () => {
   let stop: (() => Promise<unknown>) | undefined;
   let cluster: ManagedCluster;
   let endpoints: string[];
+  let restPorts: number[];
 
   beforeAll(async () => {
     cluster = await createManagedCluster();
     endpoints = await cluster.endpoints();
-    ({ stop } = await startPatroni(dir, {
+    ({ stop, restPorts } = await startPatroni(dir, {
       files: cluster.files,
       storeOf: () => parse(documented('Patroni', endpoints)) as object,
     }));
@@ -49,11 +50,20 @@ describe.runIf(missing === null)('Patroni', { timeout: 400_000 }, () => {
     (await run('patronictl', ['-c', join(dir, 'pg1.json'), ...args], { cwd: dir })).stdout;
   const shown = async () => JSON.parse(await ctl('list', '-f', 'json')) as Shown[];
   const leaderOf = (members: readonly Shown[]) => members.find(({ Role }) => Role === 'Leader')?.Member;
+  /** As a load balancer asks. Waits use it first, because each patronictl costs a second. */
+  const membersAt = async (path: 'primary' | 'replica') => {
+    const answers = await Promise.all(
+      restPorts.map((port) => fetch(`http://127.0.0.1:${port}/${path}`, { method: 'OPTIONS' })),
+    );
+    return ['pg1', 'pg2'].filter((_, at) => answers[at]?.ok);
+  };
+  const bothServe = async () => (await membersAt('replica')).length === 1 && (await membersAt('primary')).length === 1;
 
   it('bootstraps PostgreSQL with a replica', async () => {
     const members = await until(
       'a leader and a replica',
       async () => {
+        if (!(await bothServe())) return false;
         const all = await shown();
         return all.length === 2 && all.every(({ State }) => State === 'running' || State === 'streaming') && all;
       },
@@ -68,12 +78,13 @@ describe.runIf(missing === null)('Patroni', { timeout: 400_000 }, () => {
     // Longer than the lease of Patroni's leader.
     for (const endMs = performance.now() + 22_000; performance.now() < endMs; ) {
       await pause(1000);
-      expect(leaderOf(await shown())).toBe(before);
+      expect(await membersAt('primary')).toEqual([before]);
     }
+    expect(leaderOf(await shown())).toBe(before);
     await cluster.heal();
     const next = before === 'pg1' ? 'pg2' : 'pg1';
     await ctl('switchover', 'orders', '--leader', before ?? '', '--candidate', next, '--force');
-    await until('the switchover', async () => leaderOf(await shown()) === next, 120_000);
+    await until('the switchover', async () => (await bothServe()) && leaderOf(await shown()) === next, 120_000);
   });
 
   /** Puts a word into the shared configuration, and waits until both members have saved it. */
@@ -82,15 +93,14 @@ describe.runIf(missing === null)('Patroni', { timeout: 400_000 }, () => {
     await until(
       'a leader and a replica that have read it',
       async () => {
-        const all = await shown();
-        const roles = all.map(({ Role }) => Role).toSorted();
         const haveRead = ['pg1', 'pg2'].every((name) =>
           readFileSync(join(dir, name, 'data/patroni.dynamic.json'), 'utf8').includes(tag),
         );
+        if (!haveRead || !(await bothServe())) return false;
+        const all = await shown();
+        const roles = all.map(({ Role }) => Role).toSorted();
         return (
-          haveRead &&
-          roles.join() === 'Leader,Replica' &&
-          all.every(({ State }) => State === 'running' || State === 'streaming')
+          roles.join() === 'Leader,Replica' && all.every(({ State }) => State === 'running' || State === 'streaming')
         );
       },
       120_000,
