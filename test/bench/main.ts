@@ -35,71 +35,56 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { benchDeadEnds } from '../dead-ends/suite.ts';
-import { benchAlerts } from './alerts.ts';
-import { benchBackups } from './backups/cost.ts';
-import { benchLargeBackup } from './backups/large.ts';
-import { benchSiteLost } from './backups/site-lost.ts';
-import { benchChanges } from './changes/suite.ts';
-import { benchClients } from './clients/suite.ts';
-import { benchConsole } from './console/suite.ts';
-import { benchCounting } from './counting.ts';
-import { benchDemo } from './demo.ts';
-import { benchDrill } from './drill.ts';
-import { benchFaults } from './faults.ts';
-import { benchImport } from './hosts/import.ts';
-import { benchKilled } from './hosts/killed.ts';
-import { benchHosts } from './hosts/suite.ts';
-import { benchIncidents } from './incidents/suite.ts';
-import { benchLimits } from './limits.ts';
-import { benchLostMajority } from './lost-majority.ts';
-import { benchMemory } from './memory/suite.ts';
-import { benchNight } from './night.ts';
-import { benchNode } from './node/suite.ts';
-import { benchPackets } from './packets/suite.ts';
-import { benchPatchDay } from './patch-day/suite.ts';
-import { benchPatroni } from './patroni.ts';
 import { choosePeer } from './peer-etcd.ts';
-import { benchPowerCycle } from './power-cycle/suite.ts';
-import { benchRecorder } from './recorder.ts';
-import { benchRecovery } from './recovery/suite.ts';
-import { benchTelemetry } from './telemetry/suite.ts';
 
 interface Suite {
-  readonly run: (args: readonly string[]) => Promise<void>;
+  /** Loading all suites takes seconds. */
+  readonly load: () => Promise<(args: readonly string[]) => Promise<void>>;
   /** Begins with how it is used. */
   readonly file: string;
 }
 
 const suites: Readonly<Record<string, Suite>> = {
-  demo: { run: benchDemo, file: 'demo.ts' },
-  limits: { run: benchLimits, file: 'limits.ts' },
-  node: { run: benchNode, file: 'node/suite.ts' },
-  clients: { run: benchClients, file: 'clients/suite.ts' },
-  faults: { run: benchFaults, file: 'faults.ts' },
-  recovery: { run: benchRecovery, file: 'recovery/suite.ts' },
-  'lost-majority': { run: benchLostMajority, file: 'lost-majority.ts' },
-  changes: { run: benchChanges, file: 'changes/suite.ts' },
-  backups: { run: benchBackups, file: 'backups/cost.ts' },
-  'large-backup': { run: benchLargeBackup, file: 'backups/large.ts' },
-  'site-lost': { run: benchSiteLost, file: 'backups/site-lost.ts' },
-  memory: { run: benchMemory, file: 'memory/suite.ts' },
-  hosts: { run: benchHosts, file: 'hosts/suite.ts' },
-  killed: { run: benchKilled, file: 'hosts/killed.ts' },
-  import: { run: benchImport, file: 'hosts/import.ts' },
-  incidents: { run: benchIncidents, file: 'incidents/suite.ts' },
-  alerts: { run: benchAlerts, file: 'alerts.ts' },
-  packets: { run: benchPackets, file: 'packets/suite.ts' },
-  'patch-day': { run: benchPatchDay, file: 'patch-day/suite.ts' },
-  night: { run: benchNight, file: 'night.ts' },
-  'dead-ends': { run: benchDeadEnds, file: '../dead-ends/suite.ts' },
-  recorder: { run: benchRecorder, file: 'recorder.ts' },
-  counting: { run: benchCounting, file: 'counting.ts' },
-  console: { run: benchConsole, file: 'console/suite.ts' },
-  drill: { run: benchDrill, file: 'drill.ts' },
-  patroni: { run: benchPatroni, file: 'patroni.ts' },
-  'power-cycle': { run: benchPowerCycle, file: 'power-cycle/suite.ts' },
-  telemetry: { run: benchTelemetry, file: 'telemetry/suite.ts' },
+  demo: { load: async () => (await import('./demo.ts')).benchDemo, file: 'demo.ts' },
+  limits: { load: async () => (await import('./limits.ts')).benchLimits, file: 'limits.ts' },
+  node: { load: async () => (await import('./node/suite.ts')).benchNode, file: 'node/suite.ts' },
+  clients: { load: async () => (await import('./clients/suite.ts')).benchClients, file: 'clients/suite.ts' },
+  faults: { load: async () => (await import('./faults.ts')).benchFaults, file: 'faults.ts' },
+  recovery: { load: async () => (await import('./recovery/suite.ts')).benchRecovery, file: 'recovery/suite.ts' },
+  'lost-majority': {
+    load: async () => (await import('./lost-majority.ts')).benchLostMajority,
+    file: 'lost-majority.ts',
+  },
+  changes: { load: async () => (await import('./changes/suite.ts')).benchChanges, file: 'changes/suite.ts' },
+  backups: { load: async () => (await import('./backups/cost.ts')).benchBackups, file: 'backups/cost.ts' },
+  'large-backup': { load: async () => (await import('./backups/large.ts')).benchLargeBackup, file: 'backups/large.ts' },
+  'site-lost': {
+    load: async () => (await import('./backups/site-lost.ts')).benchSiteLost,
+    file: 'backups/site-lost.ts',
+  },
+  memory: { load: async () => (await import('./memory/suite.ts')).benchMemory, file: 'memory/suite.ts' },
+  hosts: { load: async () => (await import('./hosts/suite.ts')).benchHosts, file: 'hosts/suite.ts' },
+  killed: { load: async () => (await import('./hosts/killed.ts')).benchKilled, file: 'hosts/killed.ts' },
+  import: { load: async () => (await import('./hosts/import.ts')).benchImport, file: 'hosts/import.ts' },
+  incidents: { load: async () => (await import('./incidents/suite.ts')).benchIncidents, file: 'incidents/suite.ts' },
+  alerts: { load: async () => (await import('./alerts.ts')).benchAlerts, file: 'alerts.ts' },
+  packets: { load: async () => (await import('./packets/suite.ts')).benchPackets, file: 'packets/suite.ts' },
+  'patch-day': { load: async () => (await import('./patch-day/suite.ts')).benchPatchDay, file: 'patch-day/suite.ts' },
+  night: { load: async () => (await import('./night.ts')).benchNight, file: 'night.ts' },
+  'dead-ends': {
+    load: async () => (await import('../dead-ends/suite.ts')).benchDeadEnds,
+    file: '../dead-ends/suite.ts',
+  },
+  recorder: { load: async () => (await import('./recorder.ts')).benchRecorder, file: 'recorder.ts' },
+  counting: { load: async () => (await import('./counting.ts')).benchCounting, file: 'counting.ts' },
+  console: { load: async () => (await import('./console/suite.ts')).benchConsole, file: 'console/suite.ts' },
+  drill: { load: async () => (await import('./drill.ts')).benchDrill, file: 'drill.ts' },
+  patroni: { load: async () => (await import('./patroni.ts')).benchPatroni, file: 'patroni.ts' },
+  'power-cycle': {
+    load: async () => (await import('./power-cycle/suite.ts')).benchPowerCycle,
+    file: 'power-cycle/suite.ts',
+  },
+  telemetry: { load: async () => (await import('./telemetry/suite.ts')).benchTelemetry, file: 'telemetry/suite.ts' },
 };
 
 /** The comment that a file begins with. */
@@ -112,7 +97,7 @@ const [name = '', ...args] = choosePeer(process.argv.slice(2));
 const suite = Object.hasOwn(suites, name) ? suites[name] : undefined;
 if (name === '--help' || args.includes('--help')) process.stdout.write(usageIn(suite?.file ?? 'main.ts'));
 else if (suite)
-  await suite.run(args).catch((error: NodeJS.ErrnoException) => {
+  await (await suite.load())(args).catch((error: NodeJS.ErrnoException) => {
     if (!error.code?.startsWith('ERR_PARSE_ARGS')) throw error;
     process.stderr.write(`${error.message}\n\n${usageIn(suite.file)}`);
     process.exitCode = 2;
