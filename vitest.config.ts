@@ -11,6 +11,8 @@ const unit = { maxWorkers: CORES, setupFiles: ['./test/costs/meter-worker.ts'] }
 export default defineConfig({
   test: {
     reporters: ['default', './test/costs/reporter.ts', './test/count-reporter.ts'],
+    fsModuleCache: true,
+    fsModuleCachePath: 'node_modules/.cache/transformed',
     testTimeout: 60_000,
     hookTimeout: 120_000,
     setupFiles: ['./test/equal-bytes.ts'],

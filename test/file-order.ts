@@ -7,7 +7,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { needsTurn } from './turns.ts';
 
 /** These take minutes, and start first. */
-const LONGEST = /\/(shipped-drills|installed|members|rolling|rotation|moved-host|runbooks|released|site)\.test\.ts$/;
+const LONGEST = /\/(shipped-drills|installed|members|rolling|rotation|moved-host|site)\.test\.ts$/;
 const WITH_LONG_FILES = /^(test\/(hosts|lab|engine|demo|e2e|desktop|clients|bench)|without a turn)$/;
 /** The share of the run in which they start. */
 const LONG_ONES_WITHIN = 0.7;

@@ -19,6 +19,7 @@ const binaries = join(root, 'node_modules/.bin');
 /** Debian package → a file that shows that it is there. */
 const debianPackages = {
   chromium: '/usr/bin/chromium',
+  'chromium-headless-shell': '/usr/bin/chromium-headless-shell',
   'openssh-server': '/usr/sbin/sshd',
   'openssh-client': '/usr/bin/ssh',
   openssl: '/usr/bin/openssl',
@@ -156,11 +157,13 @@ const isWanted = (files) => chosen.length === 0 || chosen.some((file) => files.t
 
 async function check() {
   if (chosen.length > 0) return built;
-  return (
-    (await built) ||
-    (await run('node', ['test/check.ts'])) ||
-    run('vitest', ['run', '--project', 'unit', '--project', 'unit-isolated'])
-  );
+  if ((await built) !== 0) return built;
+  // Side by side, because each leaves a core idle at its start or end.
+  const [checked, tested] = await Promise.all([
+    run('node', ['test/check.ts']),
+    run('vitest', ['run', '--project', 'unit*']),
+  ]);
+  return checked || tested;
 }
 
 async function prepare() {
@@ -182,7 +185,7 @@ if (process.platform !== 'linux') {
     'Nodes run only on Linux. So `npm run check` and all tests are skipped, except those that only compute. Use WSL 2 or a Linux machine for them.\n',
   );
   await must(run(process.execPath, ['electron/cli/launch.js', '--prepare-only']));
-  const projects = ['--project', 'unit', '--project', 'unit-isolated'];
+  const projects = ['--project', 'unit*'];
   process.exit(await run(process.execPath, ['node_modules/vitest/vitest.mjs', 'run', ...projects, ...chosen]));
 }
 if (!hasLoginShell())

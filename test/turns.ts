@@ -18,6 +18,9 @@ export const CORES = Math.min(availableParallelism(), 4);
 /** These work at a low priority, or mostly wait and have at most a few nodes. */
 const WITHOUT_TURN = [
   'demo/installed',
+  'clients/patroni',
+  'released/released',
+  'runbooks/runbooks',
   'agent/pause',
   'agent/supervisor',
   'desktop/graphics',
