@@ -76,6 +76,8 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await change.click();
     await here.shown(detail, /config\/limits[^]*Version 1\s[^]*"perSecond": 100/);
 
+    // The whole browser grants this by itself, but not its headless shell.
+    await page.context().grantPermissions(['clipboard-write']);
     await detail.getByRole('button', { name: 'Copy the value' }).click();
     await detail.getByRole('button', { name: 'Edit' }).click();
     const { clusterId } = (await first.client.fleet.get()).clusters[0] ?? { clusterId: '' };
