@@ -46,7 +46,7 @@ function outcomeOf(change: BackupChange, stored: Partial<StoredCluster> = {}) {
     releaseVersion: 'now',
     cluster: { ...cluster, ...hourly, releaseVersion: 'now', ...stored },
   };
-  return String(backupSettings.plan({ ...change, clusterId: cluster.clusterId }, facts).outcome({} as ClusterWork));
+  return backupSettings.plan({ ...change, clusterId: cluster.clusterId }, facts).outcome({} as ClusterWork) as string;
 }
 
 it('says where backups go, and what is missing until one is taken', () => {

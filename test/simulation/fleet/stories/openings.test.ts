@@ -32,6 +32,6 @@ test.for([
 });
 
 test('a guard that is switched off is noticed', options, async () => {
-  const outcomes = await seeds.run({ seed: 1, count: 200, control: 'lossDatedTooLate' });
-  expect(outcomes.at(-1)?.violation?.invariant).toBe('acknowledged writes are kept');
+  const outcomes = await seeds.run({ seed: 1, count: 200, control: 'outageCalledUnknown' });
+  expect(outcomes.at(-1)?.violation?.invariant).toBe('the verdict is what clients see');
 });
