@@ -57,7 +57,7 @@ export const abandon: ActionKind<ActionOf<'abandon'>> = {
       { kind: 'applyPlan', cluster },
       ...(isOfKeys ? [] : (remediesOf(unfinishedKeys(status)).remedies ?? [])),
     ]);
-    return [...effectsOf(status), 'No host was changed yet: review the plan and apply it.'].join(' ');
+    return [...effectsOf(status), 'Abandoning changes no host: review the plan and apply it.'].join(' ');
   },
 };
 

@@ -96,7 +96,7 @@ it('warns of nodes that stay stopped and of the new address, but not for a new l
   );
   const cluster = carried(3, { status, stopped: new Set([2, 3].map(nodeIdOf)) });
   expect(judgeHostChange(factsOf(cluster)).warnings).toEqual([
-    expect.stringContaining('node-3 of orders was stopped'),
+    expect.stringMatching(/node-3 of orders was stopped.*Start it first/),
     expect.stringContaining('that use 192.0.2.1 need the new address'),
   ]);
   expect(judgeHostChange(factsOf(cluster, { moves: false })).warnings).toEqual([]);

@@ -129,10 +129,16 @@ export function behindOf({ before, moves }: Move, { cluster, status, hasKey, awa
   return { waits, why: advice(`${who}: ${they}. ${what}.`, { kind: 'applyPlan', cluster: name }) };
 }
 
-function sayStopped({ cluster, status, stopped }: CarriedCluster): string[] {
-  return status.members
-    .filter((member) => stopped.has(member.nodeId) && member.alive !== true)
-    .map((member) => `${member.name} of ${cluster.name} was stopped, and is not started by this.`);
+function sayStopped({ cluster: { name }, status, stopped }: CarriedCluster): Advice[] {
+  const down = status.members.filter((member) => stopped.has(member.nodeId) && member.alive !== true);
+  const isNeeded = status.voters.length - down.length === status.quorumSize;
+  const held = 'Start it first: until then no other node can be restarted, and the change stays unfinished.';
+  return down.map(({ name: node }) =>
+    joined([
+      `${node} of ${name} was stopped, and is not started by this.`,
+      ...(isNeeded ? [advice(held, { kind: 'startNode', cluster: name, node })] : []),
+    ]),
+  );
 }
 
 function sayStale(other: StoredHost, { name, address }: StoredHost): string {

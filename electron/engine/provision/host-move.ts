@@ -40,13 +40,13 @@ export function moveOf(before: StoredHost, given: Given, carried: readonly Store
 
 /** Such as "Move db3 from 192.0.2.13 to 192.0.2.19". */
 export function titleOf({ before, wanted }: Omit<Move, 'moves'>): string {
-  const { name } = before;
+  const name = wanted.name === before.name ? before.name : `${before.name} (renamed to ${wanted.name})`;
   const [was, is] = [nodeAddressesOf(before), nodeAddressesOf(wanted)];
   if (is.address !== was.address) return `Move ${name} from ${was.address} to ${is.address}`;
   if (clientAddressOf(is) !== clientAddressOf(was)) return `Serve the clients of ${name} at ${clientAddressOf(is)}`;
   if (!isDeepStrictEqual(listenAddressesOf(is), listenAddressesOf(was)))
     return `Change where the nodes of ${name} listen`;
-  return wanted.name === name ? `Reach ${name} another way` : `Rename ${name} to ${wanted.name}`;
+  return wanted.name === name ? `Reach ${name} another way` : `Rename ${before.name} to ${wanted.name}`;
 }
 
 /** What an apply does for a move. `member`: the cluster's node on the host. */

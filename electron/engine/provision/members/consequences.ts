@@ -6,7 +6,7 @@ import type { MembersChange, QuorumAt } from '../../../contract/members.ts';
 import { consentOf } from '../../changes/consent.ts';
 import { type Advice, advice, joined, remediesOf } from '../../status/advice.ts';
 import { hangingDisks } from '../../status/node-words.ts';
-import type { ClusterStatus } from '../../status/cluster-status.ts';
+import { type ClusterStatus, isServing } from '../../status/cluster-status.ts';
 import { emptySite } from '../../status/leader-site.ts';
 import { wayWithoutQuorum } from '../../status/lost-quorum.ts';
 import { maintenanceCautions } from '../../status/maintenance.ts';
@@ -122,7 +122,7 @@ function refusalsOf(input: Situation, quorums: readonly QuorumAt[]): Advice[] {
   if (now === undefined || now.tolerates < 0)
     return [
       {
-        text: `${name} has no quorum now, and only a quorum can change its members. ${unheardOf(status, member) ?? 'Bring nodes back first.'}`,
+        text: `${name} ${isServing(status) === null ? 'is not known to have a quorum' : 'has no quorum now'}, and only a quorum can change its members. ${unheardOf(status, member) ?? 'Bring nodes back first.'}`,
         ...remediesOf(nextStepsOf(status)),
       },
       ...[wayWithoutQuorum(status)].filter((way) => way !== null),

@@ -10,7 +10,6 @@ import type { HostApply } from '../apply/host-apply.ts';
 import type { HostWish } from '../apply/host-wish.ts';
 import { verifyServing, waitForQuorum } from '../apply/serving.ts';
 import { emptiedMajority } from '../plan/emptied-hosts.ts';
-import type { HostStep } from '../plan/host-plan.ts';
 import { type PlanRecord, plannedOnHost, whatChanged } from '../plan/plan-record.ts';
 import { allHosts } from './all-hosts.ts';
 import { loadedDigestOf } from './certificate-hosts.ts';
@@ -55,20 +54,6 @@ export const refuseEmptyMajority = (before: StoredCluster): ClusterStep =>
       const seen = [...hosts.map((one) => ({ ...named(one), holds: one.looked.holds })), ...away.map(named)];
       const refusal = emptiedMajority(before, seen);
       if (refusal !== null) throw refusedBy(objections([refusal], []));
-    },
-  });
-
-/** For operations that must not apply a plan on the way. `say` gets the names of the hosts. `isOwn`: expected steps. */
-export const refusePending = (
-  say: (hosts: string) => { message: string; nextStep: string },
-  isOwn: (step: HostStep) => boolean = () => false,
-): ClusterStep =>
-  onAllHosts('none', {
-    title: 'Refuse pending changes',
-    run({ cluster, hosts }) {
-      const pending = hosts.filter((one) => !one.looked.steps.every(isOwn)).map((one) => one.wish.host.name);
-      const remedies = [{ kind: 'showPlan', cluster: cluster.name } as const];
-      if (pending.length > 0) throw new FailureError({ kind: 'pendingChanges', ...say(pending.join(', ')), remedies });
     },
   });
 

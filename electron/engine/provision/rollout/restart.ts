@@ -1,10 +1,11 @@
 /** Restarts all nodes one by one, the leader last. There must be no pending changes. */
 import type { Change } from '../../changes/change.ts';
+import { FailureError } from '../../failures/failure.ts';
 import { counted } from '../../status/wording.ts';
 import type { StoredCluster, StoredHost } from '../../store/records.ts';
-import { checkHosts, notRestarted, reportHostsAway } from './hosts-away.ts';
-import { readRecord, refusePending, restartNodes } from './phases.ts';
-import { type ProvisioningParts, rowsOn } from './rollout.ts';
+import { checkHosts, namesOf, notRestarted, reportHostsAway } from './hosts-away.ts';
+import { readRecord, restartNodes } from './phases.ts';
+import { onAllHosts, type ProvisioningParts, rowsOn } from './rollout.ts';
 
 interface Facts {
   readonly cluster: StoredCluster;
@@ -26,7 +27,7 @@ export const restart: Change<{ clusterId: string }, Facts, ProvisioningParts> = 
       steps: [
         readRecord,
         { ...checkHosts('majority'), rows: rowsOn(hosts, 'Connect', 'Check host') },
-        { ...refusePending(sayPending), says: 'check that no host has pending changes' },
+        { ...refusePending, says: 'check that the nodes run, and that no host has pending changes' },
         {
           ...restartNodes,
           says: 'restart the nodes one after the other, the leader last, and wait until each has caught up',
@@ -39,9 +40,20 @@ export const restart: Change<{ clusterId: string }, Facts, ProvisioningParts> = 
   },
 };
 
-function sayPending(hosts: string): { message: string; nextStep: string } {
-  return {
-    message: `Changes are pending on ${hosts}: a restart would change what runs there. Nothing was restarted.`,
-    nextStep: 'Review the plan and apply it. That restarts the nodes that need it.',
-  };
-}
+/** A restart must not apply a plan on the way. */
+const refusePending = onAllHosts('none', {
+  title: 'Refuse pending changes',
+  run({ cluster, hosts }) {
+    const pending = hosts.filter(({ looked }) => looked.steps.length > 0);
+    if (pending.length === 0) return;
+    const why = pending.every(({ looked }) => looked.steps.every(({ change }) => change === 'start'))
+      ? `${namesOf(pending)} ${pending.length === 1 ? 'does' : 'do'} not run`
+      : `Changes are pending on ${pending.map(({ wish }) => wish.host.name).join(', ')}: a restart would change what runs there`;
+    throw new FailureError({
+      kind: 'pendingChanges',
+      message: `${why}. Nothing was restarted.`,
+      nextStep: 'Review the plan and apply it. That starts or restarts the nodes that need it.',
+      remedies: [{ kind: 'showPlan', cluster: cluster.name }],
+    });
+  },
+});
