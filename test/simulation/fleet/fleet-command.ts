@@ -88,7 +88,10 @@ async function playSeeds(seeds: FleetSeeds, given: Options, write: Write): Promi
       write(`${`${interrupted}`.padStart(11)} ${`${begun}`.padStart(6)}  ${step}`);
     for (const [name, figure] of Object.entries({ ...figures, violations: failed.length })) write(`${name}: ${figure}`);
   }
-  return failed.length === 0 ? 0 : 1;
+  if (failed.length > 0) return 1;
+  if (outcomes.length === 0) return refuse('no seed was played\n');
+  const wasGiven = action === undefined || seen[`orders of ${action}`] !== undefined;
+  return wasGiven ? 0 : refuse(`no console offered ${action} with the tone "plain", so it was not tried\n`);
 }
 
 function tell({ seed, lines }: FleetOutcome, { control, action }: Options, write: Write): void {

@@ -126,6 +126,7 @@ export class Operator {
     }
     const console = await this.#open();
     story.tell(`${this.name}: ${order.title}`);
+    if (order.offered !== undefined) story.count(`orders of ${order.offered}`);
     const seat = await console.use(seatAt);
     const preview = await console.use(() => order.preview(seat));
     const shownAtMs = scheduler.nowMs;

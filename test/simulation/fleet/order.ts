@@ -45,6 +45,8 @@ export interface Preview {
 
 export interface Order {
   readonly title: string;
+  /** The kind of the action, if the console has offered it. */
+  readonly offered?: string;
   readonly preview: (seat: Seat) => Preview | Promise<Preview>;
   /** The operator first installs this release of the console, unless another command uses it. */
   readonly release?: number;

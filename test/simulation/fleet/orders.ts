@@ -145,6 +145,7 @@ export function failover({ name, nodeId: target }: NamedNode): Order {
 export function offered({ title, action }: Offer): Order {
   return {
     title,
+    offered: action.kind,
     hasEnded: (now) => now?.unfinished.length === 0,
     preview: atCluster((seat) => previewAction(seat, action)),
   };
