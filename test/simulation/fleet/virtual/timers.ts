@@ -1,4 +1,5 @@
 /** Node's timers and clocks in virtual time. */
+import { getEventListeners } from 'node:events';
 import timers from 'node:timers/promises';
 import { type AnyFunction, functionOf } from './redirect.ts';
 import type { Runtime } from './runtime.ts';
@@ -63,7 +64,15 @@ export function replaceTimers(runtime: Runtime): void {
     setTimeout: sleep,
     setImmediate: (value: unknown) => new Promise((resolve) => runtime.after(0, () => resolve(value))),
   });
+  const combined = new Set<AbortSignal>();
+  // Node keeps such a signal while it has a listener. One of a killed process would keep its whole seed in memory.
+  runtime.atEnd(() => combined.forEach(removeListeners));
   runtime.replace(AbortSignal, {
+    any: (signals: AbortSignal[]) => {
+      const signal = functionOf(AbortSignal, 'any')(signals) as AbortSignal;
+      combined.add(signal);
+      return signal;
+    },
     timeout: (delayMs: number) => {
       const controller = new AbortController();
       start(delayMs, () =>
@@ -74,6 +83,11 @@ export function replaceTimers(runtime: Runtime): void {
   });
   runtime.replace(performance, { now: runtime.nowMs });
   runtime.replace(Date, { now: () => BEGIN_UNIX_MS + Math.floor(runtime.nowMs()) });
+}
+
+function removeListeners(signal: AbortSignal): void {
+  for (const listener of getEventListeners(signal, 'abort'))
+    signal.removeEventListener('abort', listener as () => void);
 }
 
 function sleep(delayMs?: number, value?: unknown, { signal }: { signal?: AbortSignal } = {}): Promise<unknown> {
