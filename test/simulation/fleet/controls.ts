@@ -15,6 +15,7 @@ import { accountOf } from '../../../electron/engine/provision/recovery/account.t
 import { refuseReturned } from '../../../electron/engine/provision/recovery/majority-lost.ts';
 import { orderRefusals } from '../../../electron/engine/provision/recovery/unfinished.ts';
 import { fenceData } from '../../../electron/engine/provision/reseed/fence.ts';
+import { refuseSeedingAgain } from '../../../electron/engine/provision/reseed/new-writes.ts';
 import { judgeCommand, orderedGeneration } from '../../../electron/engine/provision/restoring/consent.ts';
 import { destroy } from '../../../electron/engine/provision/rollout/removal.ts';
 import type { ProvisioningParts } from '../../../electron/engine/provision/rollout/rollout.ts';
@@ -62,6 +63,7 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
       return { ...judged, continues: judged.continues && unfinishedReseed(cluster)?.stage !== 'served' };
     }),
   ],
+  emptiedHostsSeededAgain: () => [swapProperty(refuseSeedingAgain, 'run', () => undefined)],
   undoChoosesAnew: () => [swap(orderedGeneration, () => () => null)],
   authorityWithoutMajority: () => [swap(isMajority, () => () => true)],
   applyFinishesDestruction: () => [

@@ -50,8 +50,25 @@ const writeDuringAbandon: Opening = {
       world.clients.wake();
     };
     const from = 'abandonReseed: Look for new writes';
-    await play(order.abandon, { events: [{ at: { from, step: 2 }, happen }], ...killAmong(world, from, 16) });
+    await play(order.abandon, { events: [{ at: { from, step: 2 }, happen }], ...killAmong(world, from, 17) });
     world.clients.wake();
+  },
+};
+
+/** A restore or recovery is killed once its nodes run. They take writes, and most of them lose their disks. */
+const disksLostMidway: Opening = {
+  async play({ world, operator, backup, play }) {
+    const [change, given] = world.random.pick([
+      ['restore', restore(backup)],
+      ['recover', recover()],
+    ] as const);
+    if (change === 'recover') world.loseMajority(0.5);
+    await sleep(NOTICED_MS);
+    await operator.give(given, killAmong(world, `${change}: Check the hosts again`, 5));
+    await sleep(NOTICED_MS);
+    world.loseMajority(1);
+    await sleep(NOTICED_MS);
+    await play(world.random.pick([given, given, order.apply]), KILLS);
   },
 };
 
@@ -137,8 +154,9 @@ const onlyMemoryIsLeft: Opening = {
 };
 
 export const OPENINGS: readonly Opening[] = [
+  disksLostMidway,
   // It has the most steps of its own.
-  ...Array.from({ length: 4 }, () => writeDuringAbandon),
+  ...Array.from({ length: 3 }, () => writeDuringAbandon),
   restartBesideLostHost,
   applyWithoutQuorum,
   moveBesideLostHost,

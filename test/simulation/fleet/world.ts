@@ -126,11 +126,11 @@ export class World {
   }
 
   /** Just enough of the hosts with nodes go away, together and in the same way, or lose their disks. */
-  loseMajority(): void {
+  loseMajority(diskChance = 0.2): void {
     const { random } = this;
     const used = [...new Set(this.nodes.running().map(({ machine }) => machine.name))];
     const [how, forMs] = [random.pick(ABSENCES), this.#lostForMs + random.gap(60_000)];
-    const areDisksLost = random.chance(0.2) && used.length > 1;
+    const areDisksLost = random.chance(diskChance) && used.length > 1;
     for (const name of random.shuffled(used).slice(0, Math.ceil(used.length / 2)))
       if (areDisksLost && this.#lostDisks < used.length - 1) this.#loseDisk(name);
       else if (!this.#away.has(name)) this.#leave(name, how, forMs);

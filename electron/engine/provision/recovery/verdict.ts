@@ -9,7 +9,7 @@ import { parseGenerationId } from '../../../../cluster-node/contract/generation.
 import { differ, sayUnused } from '../plan/one-side.ts';
 import type { RecoveryFacts } from './facts.ts';
 import type { FoundNode } from './find-disks.ts';
-import { rivalSince } from './remains.ts';
+import { isGenerationUnused, rivalSince } from './remains.ts';
 import { laterWrites, orderRefusals, sayOvertaken, unreadMembers } from './unfinished.ts';
 
 export interface Verdict {
@@ -46,8 +46,10 @@ export function verdictOf(facts: RecoveryFacts): Verdict {
 }
 
 /** If one of its nodes is lost meanwhile, or is to be left out, the recovery begins anew. */
-function isContinued({ isBegun, nodes, without }: RecoveryFacts): boolean {
-  return isBegun && nodes.every((node) => node.member.isLeaving || isFit(node, without));
+function isContinued({ cluster, isBegun, nodes, without }: RecoveryFacts): boolean {
+  const members = nodes.filter(({ member }) => !member.isLeaving);
+  if (!isBegun || !members.every((node) => isFit(node, without))) return false;
+  return unreadMembers({ nodes }).length <= members.length / 2 || isGenerationUnused(cluster, nodes);
 }
 
 /** The generation has served, and nothing is left of what it wrote. */

@@ -28,7 +28,7 @@ it('needs the disks of all nodes, and names a way on without them', () => {
 it('looks for writes before and after it stops a generation, and only then puts the data back', () => {
   const stages = (hasServed?: boolean) =>
     planOf(hasServed === undefined ? {} : { hasServed }).steps.flatMap(
-      ({ title }) => /^(Look|Refuse|Stop|Put)/.exec(title)?.[0] ?? [],
+      ({ title }) => /^(Look|Refuse(?= to lose)|Stop|Put)/.exec(title)?.[0] ?? [],
     );
   expect(stages(false)).toEqual(['Look', 'Refuse', 'Stop', 'Look', 'Refuse', 'Put']);
   expect(stages()).toEqual(['Put']);
@@ -47,7 +47,7 @@ it('is refused before its first change once the generation has served', async ()
 it('neither refuses nor starts the generation again while no write was seen', () => {
   const { steps, cluster } = planOf({ hasServed: false });
   const guarded = steps.filter(({ title }) => /^(Refuse|Install)/.test(title));
-  expect(guarded.map(({ applies }) => applies?.({ cluster } as ClusterWork))).toEqual([false, false, false]);
+  expect(guarded.map(({ applies }) => applies?.({ cluster } as ClusterWork))).toEqual([false, false, false, false]);
 });
 
 it('puts back and starts the nodes that were not fenced only if the generation has begun', async () => {

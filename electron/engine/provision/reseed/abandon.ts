@@ -18,6 +18,7 @@ import { wishesOf } from '../rollout/planning.ts';
 import { type ClusterStep, type ClusterWork, type ProvisioningParts, WHOLE } from '../rollout/rollout.ts';
 import { type NodeOnHost, reachNode, surveyFolder } from '../salvage/read-folder.ts';
 import { runOnNode, stopGeneration as stopOnHost } from './fence.ts';
+import { showsWrites } from './new-writes.ts';
 import { beforeOrder, generationIdOfOrder } from './order.ts';
 import { continueGeneration, markAs, markIncomplete } from './phases.ts';
 import { takingBack } from './take-back.ts';
@@ -156,7 +157,6 @@ function stopGeneration(order: ReseedOrder, nodes: readonly NodeOnHost[]): Clust
   ];
 }
 
-/** A write is on the disks of a majority before it is acknowledged, in a slot after the seed's. */
 async function mayHaveServed(work: ClusterWork, order: ReseedOrder, nodes: readonly NodeOnHost[]): Promise<boolean> {
   const { parts, cluster, claim, log } = work;
   const { seed, hasServed: isKnown } = cluster.beginnings?.at(-1) ?? {};
@@ -170,7 +170,7 @@ async function mayHaveServed(work: ClusterWork, order: ReseedOrder, nodes: reado
     const surveys = await Promise.all(nodes.map(survey));
     const some = surveys
       .filter(({ generationId }) => generationId === generationIdOfOrder(cluster, order))
-      .some(({ chosenUpTo, accepted, damaged }) => chosenUpTo > seed.slot || accepted.length + damaged.length > 0);
+      .some((survey) => showsWrites(survey, seed.slot));
     return { state: 'succeeded', detail: some ? 'there are some' : 'there are none', found: some };
   });
   return found;

@@ -26,6 +26,7 @@ import { wishesOf, withVersions } from '../rollout/planning.ts';
 import { type ClusterStep, type ClusterWork, onAllHosts, type Rollout, rowsOn, WHOLE } from '../rollout/rollout.ts';
 import { reachNode } from '../salvage/read-folder.ts';
 import { fenceData, runOnNode } from './fence.ts';
+import { refuseSeedingAgain } from './new-writes.ts';
 import { generationIdOfOrder, orderOf } from './order.ts';
 import { majorityOf } from '../../../../cluster-node/contract/configuration.ts';
 
@@ -105,7 +106,12 @@ export function startGeneration(says: Partial<Record<'setAside' | 'start' | 'ser
 
 /** What is left of an order that was interrupted after `begin`. Nodes that run in the new generation keep their data. */
 export function continueGeneration(needs: 'all' | 'majority', says?: string): ClusterStep[] {
-  return [checkHosts(needs), markAs('provisioning'), ...startGeneration(says === undefined ? {} : { start: says })];
+  return [
+    checkHosts(needs),
+    refuseSeedingAgain,
+    markAs('provisioning'),
+    ...startGeneration(says === undefined ? {} : { start: says }),
+  ];
 }
 
 export function markAs(lifecycle: 'provisioning' | 'provisioned'): ClusterStep {

@@ -34,6 +34,23 @@ async function expectLeftToExpire(stage: Stage, lease: bigint) {
 }
 
 describe('a restore in place', () => {
+  story('is not continued over its own writes after most hosts were emptied', async (ann, stage) => {
+    const { backup } = await backUp(ann, stage);
+    await ann.killedAt('Write and read', ann.restore(backup));
+    await stage.put(3, 'k', 'later');
+    for (const host of [stage.host(1), stage.host(2)]) {
+      host.loseDisk();
+      host.powerOn();
+    }
+    await ann.reopen();
+    expect(await ann.failure(ann.restore(backup))).toMatchObject({
+      kind: 'refused',
+      remedies: [{ kind: 'recoverCluster' }],
+    });
+    await ann.done(ann.recover());
+    await expectServed(stage, 'later', { at: [3] });
+  });
+
   story('lets no node start on the data that it has superseded, and refuses other commands', async (ann, stage) => {
     const { backup, lease } = await backUp(ann, stage);
     const { nodeId } = await ann.nodeOn(1);
