@@ -18,12 +18,19 @@ import type { ApplyContext, ClusterContext } from '../apply/context.ts';
 import type { ClusterRecord } from '../record/cluster-record.ts';
 import { keepKnownRecord, knownRecord } from '../record/known-records.ts';
 import { keepAuthorities, keepNodeKeys, newestDuties } from './adopted-keys.ts';
-import { believedAuthorities, clusterIdIn, differencesIn, newestRecord, trustedAuthorities } from './found-cluster.ts';
+import {
+  believedAuthorities,
+  clusterIdIn,
+  differencesIn,
+  type NewestRecord,
+  newestRecord,
+  trustedAuthorities,
+} from './found-cluster.ts';
 import { type FoundOnHost, findOnHost } from './found-on-host.ts';
 
 const LOOK_WITHIN_MS = 60_000;
 
-interface Looked {
+interface Looked extends Pick<NewestRecord, 'rivals'> {
   readonly view: Adoption;
   readonly record: ClusterRecord;
   readonly found: readonly FoundOnHost[];
@@ -45,7 +52,7 @@ export async function lookToAdopt(parts: ClusterContext, request: AdoptionReques
  */
 export async function adopt(parts: ApplyContext, request: AdoptionRequest & { digest: string }): Promise<Adoption> {
   const looked = await look(parts, request, { withKeys: true });
-  const { view, record, found, trusted } = looked;
+  const { view, record, found, trusted, rivals } = looked;
   const running = conflictOf(parts.operations, { cluster: view });
   if (running)
     throw new FailureError({
@@ -72,7 +79,7 @@ export async function adopt(parts: ApplyContext, request: AdoptionRequest & { di
   const duties = newestDuties(nodes);
   const storeCluster = () => {
     keep(parts.store, record, { hostIds, duties: duties?.duties });
-    keepKnownRecord(parts.store, clusterId, { sequence: view.sequence, digest: view.digest });
+    keepKnownRecord(parts.store, clusterId, { sequence: view.sequence, digest: view.digest, rivals });
   };
   if (duties === null) storeCluster();
   else await keepSecrets(dir, duties, storeCluster);
@@ -106,6 +113,7 @@ async function look(parts: ClusterContext, request: AdoptionRequest, options: { 
   const unreached = [...first.unreached, ...second.unreached];
   const { record, digest } = newest.signed;
   const known = store.getCluster(clusterId) === null ? null : knownRecord(parts.store, clusterId);
+  const isKnown = known?.digest === digest && newest.rivals.every((one) => known.rivals?.includes(one));
   const { title, who, startedAtUnixMs, result } = record.lastOperation;
   const members = record.members.map((member) =>
     memberView(store, member, { found, unreached: unreached.map(({ host }) => host.hostId) }),
@@ -119,7 +127,7 @@ async function look(parts: ClusterContext, request: AdoptionRequest, options: { 
     authority: newest.signed.authority,
     isAuthorityKnown: believed.isKnown,
     hasKey: here.pair !== null && trusted.includes(here.pair.certificate),
-    standing: store.getCluster(clusterId) === null ? 'new' : known?.digest === digest ? 'same' : 'behind',
+    standing: store.getCluster(clusterId) === null ? 'new' : isKnown ? 'same' : 'behind',
     lastOperation: { title, who, startedAtUnixMs, result },
     members,
     differences: [
@@ -136,7 +144,7 @@ async function look(parts: ClusterContext, request: AdoptionRequest, options: { 
     ],
     newHosts: record.members.filter((_, at) => members[at]?.hostId === null).map(({ host }) => host),
   };
-  return { view, record, found, trusted };
+  return { rivals: newest.rivals, view, record, found, trusted };
 }
 
 async function findOn(parts: ClusterContext, hosts: readonly StoredHost[], { withKeys }: { withKeys: boolean }) {

@@ -123,6 +123,8 @@ export interface NewestRecord {
   readonly signed: SignedRecord;
   /** One sentence for each host with a different record. */
   readonly differences: readonly string[];
+  /** Digests of the other records with its number. */
+  readonly rivals: string[];
 }
 
 /**
@@ -165,7 +167,10 @@ export function newestRecord(
         ? `The record on ${host} has the same number ${sequence} but different content: two consoles wrote at once.`
         : `The record on ${host} is older (number ${record.sequence}, the newest is ${sequence}).`,
     );
-  return { signed: best.signed, differences: [...bad, ...others] };
+  const rivals = valid.flatMap(({ signed: { digest, record } }) =>
+    record.sequence === sequence && digest !== best.signed.digest ? digest : [],
+  );
+  return { signed: best.signed, differences: [...bad, ...others], rivals };
 }
 
 /** Differences between the record and what was found on the hosts. */

@@ -87,6 +87,15 @@ describe('what hosts show to a console', () => {
     }
   };
 
+  it('goes on beside another record of the same number only after an adoption has passed it over', () => {
+    const [own = '', rival = '', unseen = ''] = ['a', 'b', 'c'].map((who) => signRecord(record(4, { who }), authority));
+    const known = { sequence: 4, digest: digestOf(own), rivals: [digestOf(rival)] };
+    const beside = (text: string) => () =>
+      refuseOthersRecords([on('db1', own), on('db2', text)], { cluster, known, authorities: [authority.certificate] });
+    expect(beside(rival)).not.toThrow();
+    expect(beside(unseen)).toThrow('Another console changed');
+  });
+
   it('is believed as it was signed, and in no other form', () => {
     const text = signRecord(record(3), authority);
     expect(verifyRecord(text, [other.certificate, authority.certificate])).toEqual({

@@ -38,8 +38,8 @@ export function refuseOthersRecords(seen: readonly SeenOn[], judging: Judging): 
     // This console's own record may be signed by an authority that it has abandoned since.
     if (digestOf(kept.recordText) === known?.digest) continue;
     const found = verified(host, kept.recordText, judging);
-    const isOther = found.digest !== known?.digest;
-    if (isOther && found.record.sequence >= (known?.sequence ?? 0)) throw behind(host, found, judging);
+    if (known?.rivals?.includes(found.digest)) continue;
+    if (found.record.sequence >= (known?.sequence ?? 0)) throw behind(host, found, judging);
   }
 }
 

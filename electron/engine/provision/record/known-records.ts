@@ -2,7 +2,12 @@
 import * as z from 'zod';
 import type { FleetStore } from '../../store/store.ts';
 
-const knownRecordSchema = z.object({ sequence: z.number().int(), digest: z.string() });
+const knownRecordSchema = z.object({
+  sequence: z.number().int(),
+  digest: z.string(),
+  /** Digests of other records with this number, which the adoption has passed over. The next write replaces them. */
+  rivals: z.array(z.string()).optional(),
+});
 export type KnownRecord = z.infer<typeof knownRecordSchema>;
 
 const KNOWN = 'sharedRecord';
