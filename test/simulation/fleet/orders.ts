@@ -182,11 +182,15 @@ function newNode(seat: SeatAtCluster, host: string) {
 }
 
 export function addNode(host: string): Order {
+  let hadNode: boolean | undefined;
   return {
     title: `add a node on ${host}`,
     keepsWriting: true,
-    hasEnded: differsBy({ voters: 1 }),
-    preview: atCluster((seat) => previewMembers(seat, { kind: 'add', ...newNode(seat, host) }, null)),
+    hasEnded: (now, before) => differsBy({ voters: hadNode ? 0 : 1 })(now, before),
+    preview: atCluster((seat) => {
+      hadNode ??= seat.cluster.nodes.some(({ hostId }) => hostId === hostIdOf(seat, host));
+      return previewMembers(seat, { kind: 'add', ...newNode(seat, host) }, null);
+    }),
   };
 }
 
