@@ -57,13 +57,11 @@ export class Day {
     if (opening !== undefined) await this.#open(opening);
     else if (random.chance(Math.min(0.5, this.#habits.beside))) await this.#addOperator();
     this.#world.flakiness = random.chance(0.2) ? 0.02 : 0;
-    for (let rounds = opening ? random.integer(0, 2) : random.integer(3, 5); rounds > 0; rounds--) {
-      await this.#round();
-      // No remedy can choose between them.
-      if (this.#checks.hasTwoClusters) return this.#world.story.count('days that end with two clusters');
-    }
+    for (let rounds = opening ? random.integer(0, 2) : random.integer(3, 5); rounds > 0; rounds--)
+      if (!this.#checks.hasTwoClusters) await this.#round();
     this.#world.calmDown();
     await this.#mend();
+    if (this.#checks.hasTwoClusters) return this.#world.story.count('days that end with two clusters');
     this.#checks.checkWrites();
     this.#checks.checkLock();
     if (this.#operators.length === 1 && (await this.#first.look()).found === null) await this.#beginAgain();
@@ -204,6 +202,8 @@ export class Day {
     let operator = random.pick(this.#operators);
     const tried: string[] = [];
     for (let rounds = 0; rounds < MOST_REMEDIES; rounds++) {
+      // No remedy can choose between them.
+      if (this.#checks.hasTwoClusters) return;
       await sleep(rounds === 0 && this.#world.scheduler.nowMs < 60_000 ? 0 : SETTLE_MS * (1 + rounds));
       const seat = await operator.look();
       const { found } = seat;
