@@ -10,6 +10,7 @@ import {
   waitingForAbandon,
 } from '../status/unfinished-order.ts';
 import type { Draft } from './draft.ts';
+import { backMs } from './on-node.ts';
 
 /** A destruction, restore or recovery is unfinished. It comes before anything else that could be abandoned. */
 export function hasOrder({ cluster, leaving, members, hosts }: ClusterStatus): boolean {
@@ -52,12 +53,12 @@ export function consequenceForOrder(status: ClusterStatus): Draft {
   };
   if (cluster.lifecycle === 'destroying')
     return { ...base, warnings: [`${cluster.name} is to stay, with its data.`], undo: 'Destroy it again.' };
-  const hasRun =
-    unfinishedReseed(cluster)?.stage === 'begun' &&
-    members.some(({ sample }) => sample?.generation === cluster.generation?.number);
-  const silent = unfinishedReseed(cluster)?.stage === 'begun' ? members.filter(({ fresh }) => !fresh) : [];
+  const isBegun = unfinishedReseed(cluster)?.stage === 'begun';
+  const hasRun = isBegun && members.some(({ sample }) => sample?.generation === cluster.generation?.number);
+  const silent = isBegun ? members.filter(({ fresh }) => !fresh) : [];
   const warnings = [
     'The nodes get the data from before back, and start with it. If the new data has taken a write by then, nothing is abandoned.',
+    ...(isBegun ? ['All nodes stop for that, so clients get no answers meanwhile.'] : []),
     ...(hasRun
       ? ['Clients that have read the new data saw a higher revision than the old data has: restart those that watch.']
       : []),
@@ -66,5 +67,11 @@ export function consequenceForOrder(status: ClusterStatus): Draft {
   const starts = ({ nodeId, fresh }: MemberStatus) =>
     fresh && cluster.order?.fenced.some((one) => one.nodeId === nodeId && one.didRun);
   const alive = [...new Set([...base.after.alive, ...members.filter(starts).map(({ memberSlot }) => memberSlot)])];
-  return { ...base, after: { ...base.after, alive }, warnings, undo: 'Run the restore or recovery again.' };
+  return {
+    ...base,
+    ...(isBegun && { stopsAll: true, interruptionMs: backMs(status) }),
+    after: { ...base.after, alive },
+    warnings,
+    undo: 'Run the restore or recovery again.',
+  };
 }

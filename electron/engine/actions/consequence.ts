@@ -90,7 +90,10 @@ function completed(status: ClusterStatus, draft: Draft): Omit<Foreseen, 'words' 
     undo: draft.undo,
     cutLinks: draft.cutLinks ?? [],
     consent: {
-      ...consentOf(status, { outage: before.writable !== false && after.writable !== true, serving }),
+      ...consentOf(status, {
+        outage: draft.stopsAll || (before.writable !== false && after.writable !== true),
+        serving,
+      }),
       maintenance: maintenanceOf(status)?.nodeId,
       ...(draft.abandons !== undefined && { abandons: draft.abandons, serving: [] }),
     },

@@ -15,6 +15,8 @@ export interface Draft {
   readonly after: Connectivity;
   /** It runs through `stopVoter`, which counts only the nodes that work with the present leader. */
   readonly stopsVoter?: true;
+  /** All nodes are down on the way to `after`. */
+  readonly stopsAll?: boolean;
   readonly abandons?: Consent['abandons'];
   /** How long writes stop although a quorum remains. */
   readonly interruptionMs: number;

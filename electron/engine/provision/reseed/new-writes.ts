@@ -19,12 +19,12 @@ export const refuseSeedingAgain = onAllHosts('none', {
   title: 'Refuse to start a majority without the new writes',
   async run(rollout) {
     const { cluster, hosts, away } = rollout;
-    const emptied = hosts.filter(({ looked }) => looked.holds?.data === false && !looked.holds.config);
+    const emptied = hosts.filter(({ looked }) => !looked.holds.data && !looked.holds.config);
     if (!isMajority(emptied.length, hosts.length + away.length)) return;
     if (
       !(await hasWrites(
         rollout,
-        hosts.filter(({ looked }) => looked.holds?.data),
+        hosts.filter(({ looked }) => looked.holds.data),
       ))
     )
       return;
