@@ -83,11 +83,12 @@ export class Checks {
     if (nodes.world.network.processes.size === this.#seen.running.length && nowMs < this.#seen.atMs + LOOK_EVERY_MS)
       return;
     this.#noteServed();
+    const hasCrashed = this.#seen.running.some((one) => !one.isAlive && this.#world.doomed.has(one));
     this.#seen = { running: nodes.running(), atMs: nowMs };
     const before = this.#withQuorum;
     this.#withQuorum = this.#world.generationsWithQuorum();
     const newest = this.#newest;
-    const isExcused = this.#outagesAccepted > 0 || nowMs < hostFailedAtMs + STOP_WITHIN_MS;
+    const isExcused = hasCrashed || this.#outagesAccepted > 0 || nowMs < hostFailedAtMs + STOP_WITHIN_MS;
     const hasClients = this.#world.clients.acknowledged.at(-1)?.generationId === newest;
     if (before.has(newest) && !this.#withQuorum.has(newest) && hasClients && !isExcused)
       story.fail('no outage without consent', 'too few voters run for a quorum, and no preview said so');

@@ -5,7 +5,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeView } from '../../../electron/contract/model.ts';
 import { type Backup, recover, restore } from './data-orders.ts';
-import { LOG_FILE } from './node/log-file.ts';
 import type { Mishaps, Operator } from './operator.ts';
 import type { Order } from './order.ts';
 import * as order from './orders.ts';
@@ -147,8 +146,8 @@ const onlyMemoryIsLeft: Opening = {
   async play({ world, nodes, play }) {
     for (const { host } of nodes.slice(1)) world.takeAway(host, AWAY_MS);
     await sleep(NOTICED_MS);
-    const left = world.nodes.running().find(({ node }) => node.self.nodeId === nodes[0]?.nodeId)?.node;
-    left?.files.remove(`${left.dataDir}/${LOG_FILE}`);
+    const left = world.nodes.running().find(({ node }) => node.self.nodeId === nodes[0]?.nodeId);
+    if (left !== undefined) world.loseLog(left);
     await play(recover(), killAmong(world, 'recover: Save what only a running node has', 4));
   },
 };

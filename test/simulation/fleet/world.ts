@@ -12,6 +12,7 @@ import type { Caller, Fate } from './host/connection.ts';
 import type { SimulatedHost } from './host/host.ts';
 import { type SimulatedCall, SimulatedHosts } from './host/hosts.ts';
 import { Clients } from './node/clients.ts';
+import { LOG_FILE } from './node/log-file.ts';
 import { reaches } from './node/network.ts';
 import { SimulatedNodes } from './node/nodes.ts';
 import type { NodeProcess } from './node/process.ts';
@@ -50,6 +51,8 @@ export class World {
   /** The hosts' names. The last host is spare. */
   readonly names: readonly string[];
   readonly farSide = { isReachable: true, zone: FAR_ZONE };
+  /** These end by themselves at their next write. */
+  readonly doomed = new Set<NodeProcess>();
   readonly #disturbances: { readonly atMs: number; readonly hostsAway: number }[] = [];
   /** Each absence has its own object, so that a planned return ends no later one. */
   readonly #away = new Map<string, { readonly how: Absence }>();
@@ -141,6 +144,13 @@ export class World {
     if (this.random.chance(0.6)) return this.#leave(name, this.random.pick(ABSENCES), forMs);
     this.#happen(`the disk of ${name} hangs`, 'has a disk that hangs');
     parts.log.hangsUntilMs = this.scheduler.nowMs + forMs;
+  }
+
+  loseLog(process: NodeProcess): void {
+    const { node, machine } = process;
+    this.#happen(`the running node of ${machine.name} loses its log`, 'loses a log');
+    this.doomed.add(process);
+    node.files.remove(`${node.dataDir}/${LOG_FILE}`);
   }
 
   takeAway(name: string, forMs: number): void {
