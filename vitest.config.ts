@@ -7,6 +7,8 @@ import { testFiles } from './test/groups.ts';
 import { CORES } from './test/turns.ts';
 
 const unit = { maxWorkers: CORES, setupFiles: ['./test/costs/meter-worker.ts'] };
+/** Node loads the modules itself. Vite would turn each use of an import into a call, and keep no compiled code. */
+const native = { experimental: { viteModuleRunner: false, nodeLoader: false } };
 
 export default defineConfig({
   test: {
@@ -20,11 +22,13 @@ export default defineConfig({
     env: { NODE_COMPILE_CACHE: join(import.meta.dirname, 'node_modules/.cache/compiled') },
     sequence: { sequencer: FileOrder },
     projects: [
-      { extends: true, test: { ...unit, name: 'unit', include: testFiles.unit ?? [], isolate: false } },
+      { extends: true, test: { ...unit, ...native, name: 'unit', include: testFiles.unit ?? [], isolate: false } },
+      { extends: true, test: { ...unit, name: 'unit-app', include: testFiles['unit-app'] ?? [], isolate: false } },
       { extends: true, test: { ...unit, name: 'unit-isolated', include: testFiles['unit-isolated'] ?? [] } },
       {
         extends: true,
         test: {
+          ...native,
           name: 'processes',
           include: testFiles.processes ?? [],
           globalSetup: ['./test/build-once.ts', './test/turns.ts'],

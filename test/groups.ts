@@ -8,16 +8,18 @@ const root = join(import.meta.dirname, '..');
 const WITHIN_ONE_PROCESS =
   /^test\/(costs\/|docs\/|scenarios\/|simulation\/fleet\/(?!stories\/|host\/)|simulation\/previews\/|etcd\/model|released\/(recordings|notes)|bench\/clients\/results|bench\/node\/(figures|http2-frames))/;
 const STARTS_PROCESSES = /from 'node:child_process'/;
-const REPLACES_MODULES_OR_GLOBALS = /vi\.(mock|stubGlobal|useFakeTimers)\(|virtual-time\.ts'/;
+const REPLACES_MODULES_OR_GLOBALS =
+  /vi\.(mock|stubGlobal|useFakeTimers)\(|import \* as \w+ from '\..*vi\.spyOn|virtual-time\.ts'/s;
 
-/** `unit` files share their workers and loaded modules. Each file of the other groups gets a fresh worker. */
-type Group = 'unit' | 'unit-isolated' | 'processes';
+/** `unit` and `unit-app` files share their workers and loaded modules. Each file of the other groups gets a fresh worker. */
+type Group = 'unit' | 'unit-app' | 'unit-isolated' | 'processes';
 
 function groupOf(file: string): Group {
   if (file.startsWith('test/') && !WITHIN_ONE_PROCESS.test(file)) return 'processes';
   const text = readFileSync(join(root, file), 'utf8');
   if (STARTS_PROCESSES.test(text)) return 'processes';
-  return REPLACES_MODULES_OR_GLOBALS.test(text) ? 'unit-isolated' : 'unit';
+  if (REPLACES_MODULES_OR_GLOBALS.test(text)) return 'unit-isolated';
+  return file.startsWith('app/') ? 'unit-app' : 'unit';
 }
 
 /** These compute only. All others may need Linux: its shell, /proc, unix sockets, or nodes. */

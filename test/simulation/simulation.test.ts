@@ -1,17 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { EventHeap } from '../../cluster-node/simulator/event-heap.ts';
-import type { ControlName } from './controls.ts';
-import { natively } from './natively.ts';
-import type { Outcome } from './simulation.ts';
-import type * as ControlsModule from './controls.ts';
-import type * as MinimiseModule from './minimise.ts';
-import type * as SeedsModule from './seeds.ts';
-import type * as SimulationModule from './simulation.ts';
-
-const { CONTROLS } = natively('./controls.ts') as typeof ControlsModule;
-const { minimise } = natively('./minimise.ts') as typeof MinimiseModule;
-const { SeedRunner } = natively('./seeds.ts') as typeof SeedsModule;
-const { faultsOf, simulate } = natively('./simulation.ts') as typeof SimulationModule;
+import { CONTROLS, type ControlName } from './controls.ts';
+import { minimise } from './minimise.ts';
+import { SeedRunner } from './seeds.ts';
+import { faultsOf, type Outcome, simulate } from './simulation.ts';
 
 const SEEDS = 80;
 /** Some seeds from here on have disks that lose data while members change. */

@@ -1,8 +1,11 @@
 /** The branches of each change, as fixed stories. They share one file, because loading the engine costs more than a story. */
-import './adoption.ts';
-import './members.ts';
-import './moved-host.ts';
-import './recovery.ts';
-import './restore.ts';
-import './rolling.ts';
-import './rotation.ts';
+import { makeSwappable } from '../virtual/swap.ts';
+
+makeSwappable();
+await import('./adoption.ts');
+await import('./members.ts');
+await import('./moved-host.ts');
+await import('./recovery.ts');
+await import('./restore.ts');
+await import('./rolling.ts');
+await import('./rotation.ts');
