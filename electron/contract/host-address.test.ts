@@ -35,3 +35,9 @@ it('checks the addresses of jump hosts, too', () => {
   for (const jumps of ['010.77.0.12', 'gate,ops@010.77.0.12:22', 'ssh://ops@010.77.0.12'])
     expect(problemOf(jumps)).toMatch(/write 10\.77\.0\.12 instead/);
 });
+
+it('refuses a password in a jump host, and does not repeat it', () => {
+  for (const jumps of ['ops:secret@gate', 'first:22,ssh://ops:secret@gate:22'])
+    expect(givenJumpsSchema.safeParse(jumps).error?.message).toMatch(/^(?!.*secret).*without a password/s);
+  expect(givenJumpsSchema.safeParse('first:22,ssh://ops@corp@gate:22').success).toBe(true);
+});

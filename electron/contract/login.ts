@@ -27,6 +27,9 @@ export const givenJumpsSchema = jumpsSchema.refine((jumps) => jumpProblem(jumps)
 });
 
 function jumpProblem(jumps: string): string | null {
+  // It would be stored and shown as a part of the user's name.
+  if (jumps.split(',').some((jump) => /:.*@/.test(jump.replace(/^ssh:\/\//i, ''))))
+    return 'give the jump host without a password: Synod asks for one if it is needed';
   const addresses = jumps.split(',').map((jump) => jump.replace(/^(ssh:\/\/)?(.*@)?|:\d+\/?$/gi, ''));
   return addresses.map(addressProblem).find((problem) => problem !== null) ?? null;
 }
