@@ -40,6 +40,16 @@ it('predicts that the restart of a frozen node brings the quorum back, but not t
   expect(restart({ ...frozen(2), isHeard: true }).result).toBeUndefined();
 });
 
+it('asks for no consent to an outage before a start, although the quorum is unknown', () => {
+  const silent = { ageMs: 9000 };
+  const example = { voters: 5, change: { 1: silent, 2: stopped, 3: silent, 4: silent, 5: silent } };
+  expect(consequence(example, onNode('nodeStart', 2))).toMatchObject({
+    before: { writable: null },
+    after: { writable: null },
+    consent: { outage: false },
+  });
+});
+
 it('predicts that disarming lets puts through, unless the quota is reached too', () => {
   const under = (...kinds: readonly ('activated' | 'memoryShort')[]) =>
     consequence(

@@ -64,7 +64,8 @@ function completed(status: ClusterStatus, draft: Draft): Omit<Foreseen, 'words' 
   const unheard = status.members.filter((member) => member.alive === null).map((member) => member.name);
   const warnings = [...draft.warnings];
   const serving = status.working.filter((slot) => draft.after.alive.includes(slot));
-  if (before.writable !== false && after.writable !== true) warnings.unshift(quorumLoss(after));
+  const mayStopWrites = () => !draft.onlyStarts && before.writable !== false && after.writable !== true;
+  if (mayStopWrites()) warnings.unshift(quorumLoss(after));
   else if (after.writable && servesNoClient(status, draft)) {
     after.writable = null;
     warnings.unshift(`Writes may stop: ${NO_CLIENT_SERVED}.`);
@@ -91,7 +92,7 @@ function completed(status: ClusterStatus, draft: Draft): Omit<Foreseen, 'words' 
     cutLinks: draft.cutLinks ?? [],
     consent: {
       ...consentOf(status, {
-        outage: draft.stopsAll || (before.writable !== false && after.writable !== true),
+        outage: draft.stopsAll || mayStopWrites(),
         serving,
       }),
       maintenance: maintenanceOf(status)?.nodeId,

@@ -17,6 +17,8 @@ export interface Draft {
   readonly stopsVoter?: true;
   /** All nodes are down on the way to `after`. */
   readonly stopsAll?: boolean;
+  /** It takes nothing from clients, even if the quorum is unknown. */
+  readonly onlyStarts?: true;
   readonly abandons?: Consent['abandons'];
   /** How long writes stop although a quorum remains. */
   readonly interruptionMs: number;

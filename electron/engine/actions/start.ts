@@ -85,6 +85,7 @@ function start(status: ClusterStatus, members: readonly MemberStatus[]): Draft {
       alive: [...new Set([...now.alive, ...started])].sort((a, b) => a - b),
       unheard: now.unheard.filter((memberSlot) => !started.includes(memberSlot)),
     },
+    onlyStarts: true,
     interruptionMs: 0,
     quorumBackMs: null,
     undo: `Stop ${listed(members.map(({ name }) => name))}.`,
