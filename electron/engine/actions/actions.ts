@@ -11,6 +11,7 @@ import { orderInTheWay } from '../status/unfinished-order.ts';
 import type { StoredCluster } from '../store/records.ts';
 import type { FleetStore } from '../store/store.ts';
 import type { ActionPort, ActionStep, OtherChanges } from './action-kind.ts';
+import { auditedPort } from './audited.ts';
 import { alreadyThere, consentToCheck, consequenceOf } from './consequence.ts';
 import type { FaultPort } from './fault-port.ts';
 import { doneSteps, keyOf, stepsLeft, storeProgress } from './progress.ts';
@@ -73,7 +74,7 @@ const act: Change<Action, Facts, ActionContext> = {
         applies: () => typeof joinOutcomes(outcomes) === 'string',
         done: () => resultOf(joinOutcomes(outcomes)).detail ?? '',
         async run(work) {
-          outcomes.push(await run(work.parts, work.run));
+          outcomes.push(await run(auditedPort(work), work.run));
           if (hasSeveral && typeof outcomes.at(-1) === 'string') noteDone(work.parts, outcomes.length);
         },
       }),

@@ -6,7 +6,7 @@ import type { ObservedCluster } from '../status/observed-cluster.ts';
 import type { Observations } from '../telemetry/observations.ts';
 
 export interface FaultPort {
-  readonly agents: Agents;
+  readonly agents: Pick<Agents, 'call' | 'stateOf'>;
   readonly ledger: FaultLedger;
   readonly commands: Pick<CommandFaults, 'inject' | 'look' | 'heal' | 'search'>;
   readonly observations: Observations;

@@ -259,7 +259,7 @@ describe('faults', () => {
 
   it('are history for an hour, the last fifty, also for the next engine', async () => {
     await inject();
-    const next = () => new FaultLedger({ ...port, store, natureOf, log: pino({ level: 'silent' }) });
+    const next = () => new FaultLedger({ ...port, agents, store, natureOf, log: pino({ level: 'silent' }) });
     const view = port.ledger.get(faultId)!;
     for (let at = 0; at < 60; at++)
       store.putFault({ ...view, faultId: `f-000001${at + 10}`, state: 'healed', endedAtUnixMs: now - 1000 * at });

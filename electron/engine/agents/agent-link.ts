@@ -48,7 +48,7 @@ const MAX_UNSENT_BYTES = 1 << 20;
 const MAX_STDERR_BYTES = 4096;
 
 /** Calls that change something. If the answer is lost, their effect is unknown. */
-const changing: ReadonlySet<AgentCall> = new Set<AgentCall>([
+export const changingCalls: ReadonlySet<AgentCall> = new Set<AgentCall>([
   'start',
   'stop',
   'restart',
@@ -211,7 +211,7 @@ export class AgentLink {
       message: `${this.#options.host}: ${about.message}`,
       ...asNextStep(about.nextStep ?? nextStepFor(about.kind)),
       exitReason: about.exitReason,
-      outcomeUnknown: lost && changing.has(about.name),
+      outcomeUnknown: lost && changingCalls.has(about.name),
     });
   }
 

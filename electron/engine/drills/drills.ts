@@ -202,10 +202,10 @@ export class Drills {
   }
 
   #measure(clusterId: string): Latencies {
-    const { nodes, faults } = this.#options;
+    const { nodes, agents } = this.#options;
     const status = nodes.status(clusterId);
     // A host's clock is known to within half of the round trip to it.
-    const roundTrips = status.members.map(({ hostId }) => 2 * (faults.agents.clockDoubtMs(hostId) ?? 0));
+    const roundTrips = status.members.map(({ hostId }) => 2 * (agents.clockDoubtMs(hostId) ?? 0));
     const { syncMs, roundTripMs } = modelOf(status);
     return { syncMs, roundTripMs, clientRoundTripMs: Math.max(0, ...roundTrips) };
   }

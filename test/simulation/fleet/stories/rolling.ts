@@ -7,6 +7,15 @@ const turnsOf = ({ steps }: Operation) =>
   steps.filter(({ step, endedAtUnixMs }) => step === 'Catch up' && endedAtUnixMs !== null);
 
 describe('changing a cluster that serves', () => {
+  story('lists in the audit what an action has asked of a host, but not its looks', async (ann) => {
+    const { nodeId } = await ann.nodeOn(2);
+    await ann.done(ann.act('nodeStop', 2));
+    await ann.done(ann.act('nodeStart', 2));
+    expect(await ann.calls.audit.list({ limit: 1 })).toMatchObject([
+      { title: 'Start node-2', commands: [{ host: 'host-2', command: `agent: start ${nodeId}`, exitCode: 0 }] },
+    ]);
+  });
+
   story('stops between two nodes when asked, and restarts all the next time', (ann, stage) =>
     stage.underLoad(async () => {
       const { operations } = ann.calls;
