@@ -1,5 +1,6 @@
 /** Holds a console's status against the record of the writer in its own network, all day long. */
 import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { NodeProcess } from './node/process.ts';
 import type { Operator } from './operator.ts';
 import type { World } from './world.ts';
 
@@ -11,11 +12,14 @@ const WRONG_FOR_MS = 8000;
 export function watchVerdicts(world: World, operator: Operator): void {
   const { scheduler, clients, story } = world;
   let wrong: { readonly level: string; readonly sinceMs: number } | null = null;
-  const isWrong = ({ health: { level }, generationNumber }: ClusterView) => {
+  const isWrong = ({ health: { level }, generationNumber, nodes }: ClusterView) => {
     const last = clients.acknowledged.findLast(({ key }) => key.startsWith(`${NEAR_WRITER}/`));
     const isServed = last !== undefined && scheduler.nowMs - last.atMs < LOOK_MS;
-    // Former members that still serve are not the cluster.
-    return isServed ? level === 'bad' && last.generation === generationNumber : level === 'ok';
+    if (!isServed) return level === 'ok';
+    // Former members that still serve are not the cluster, even if another console has given them the same generation number.
+    const isOwn = ({ node }: NodeProcess) =>
+      node.generationId === last.generationId && nodes.some(({ nodeId }) => nodeId === node.self.nodeId);
+    return level === 'bad' && last.generation === generationNumber && world.nodes.running().some(isOwn);
   };
   const look = () => {
     scheduler.after(LOOK_MS, look);

@@ -1,11 +1,10 @@
 /** The hosts, their nodes and clients, and what befalls them. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../../../cluster-node/basics/random.ts';
-import type { AgentCall } from '../../../cluster-node/contract/agent.ts';
 import { type Configuration, votersOf } from '../../../cluster-node/contract/configuration.ts';
 import type { Scheduler } from '../../../cluster-node/simulator/scheduler.ts';
 import type { NewHost } from '../../../electron/contract/model.ts';
-import type { AgentChannel } from '../../../electron/engine/agents/agent-link.ts';
+import { type AgentChannel, changingCalls } from '../../../electron/engine/agents/agent-link.ts';
 import type { AgentTarget } from '../../../electron/engine/agents/agent-session.ts';
 import { EtcdClient } from '../../../electron/engine/etcd/client.ts';
 import type { Caller, Fate } from './host/connection.ts';
@@ -24,15 +23,6 @@ export const CLUSTER = 'main';
 /** `apart`: in a network of its own with the others that are apart, and with some clients. */
 type Absence = 'loses power' | 'is cut off' | 'is apart';
 const ABSENCES: readonly Absence[] = ['loses power', 'is cut off', 'is apart'];
-const CHANGING_CALLS = new Set<AgentCall>([
-  'start',
-  'stop',
-  'restart',
-  'kill',
-  'remove',
-  'reconfigure',
-  'transferLeadership',
-]);
 const FAR_ZONE = 1;
 const SERVED_WITHIN_MS = 2500;
 
@@ -82,7 +72,8 @@ export class World {
     this.#lostForMs = this.random.pick([20_000, 120_000]);
     for (const name of this.names) this.hosts.add(name);
     this.hosts.onCall = (call) => {
-      inWorld(() => this.#watchers.get(call.caller)?.(call));
+      // A killed console still runs its `finally` blocks, but their scripts reach no host.
+      if (call.caller.isAlive()) inWorld(() => this.#watchers.get(call.caller)?.(call));
       return this.#fate();
     };
     EtcdClient.openChannel = (endpoint, timeouts) => {
@@ -111,8 +102,8 @@ export class World {
         isAlive: () => process.isAlive,
         carries: () => reaches({ isReachable: true }, machine),
         asConsole: (receive) => process.run(receive),
-        onCall: (name) => CHANGING_CALLS.has(name) && inWorld(() => onCall({ name, host, effect: 'changes' })),
-        delayMs: (name) => (name !== null && CHANGING_CALLS.has(name) ? this.#agentDelayMs() : 1),
+        onCall: (name) => changingCalls.has(name) && inWorld(() => onCall({ name, host, effect: 'changes' })),
+        delayMs: (name) => (name !== null && changingCalls.has(name) ? this.#agentDelayMs() : 1),
       }),
     );
   }
