@@ -46,7 +46,7 @@ describe('an apply', () => {
       expect.arrayContaining([
         "Read the cluster's record",
         'Check the hosts',
-        'Refuse to start a majority without its data',
+        'Refuse to start a voter without its data',
         'Compare with the agreed plan',
         'Note the state of the hosts before the first change',
       ]),

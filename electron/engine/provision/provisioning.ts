@@ -23,6 +23,7 @@ import {
 } from './members/leftovers.ts';
 import type { PlanRecord } from './plan/plan-record.ts';
 import { whyBehind } from './record/shared-record.ts';
+import { refuseEmptied } from './rollout/emptied.ts';
 import { checkHosts, hostsLeft, namesOf, reportHostsAway } from './rollout/hosts-away.ts';
 import * as phase from './rollout/phases.ts';
 import { findPlan, planStoredCluster, refusedPlan, withVersions } from './rollout/planning.ts';
@@ -93,7 +94,7 @@ export function planApply(options: ApplyOptions, facts: ApplyFacts): Plan<Provis
       markProvisioning,
       phase.readRecord,
       { ...checkHosts(follows ? 'majority' : facts.isNew ? 'allToBegin' : 'allWhileServing'), rows: hostRows },
-      phase.refuseEmptyMajority(before),
+      refuseEmptied(before),
       ...(agreed === null ? [] : [phase.refuseStalePlan(agreed)]),
       ...(follows ? [phase.leaveStopped] : []),
       phase.countChanges,

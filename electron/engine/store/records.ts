@@ -256,3 +256,8 @@ export function portsOf({ peerPort, clientPort }: MemberAddress, { settings }: S
 export function endpointOf(member: NodeAddresses & { clientPort: number }): string {
   return `https://${clientEndpointOf(member)}`;
 }
+
+export function sharesPort(one: StoredMember, other: StoredMember): boolean {
+  const ports = [one.peerPort, one.clientPort];
+  return one.hostId === other.hostId && (ports.includes(other.peerPort) || ports.includes(other.clientPort));
+}

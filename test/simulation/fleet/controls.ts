@@ -11,11 +11,11 @@ import { refuseOutdated } from '../../../electron/engine/changes/consent.ts';
 import { beginChange } from '../../../electron/engine/changes/runner.ts';
 import { obstacleTo } from '../../../electron/engine/changes/stop-obstacles.ts';
 import { checkStop, type Stopping, stopVoter } from '../../../electron/engine/changes/stop-voter.ts';
+import { emptiedMembers } from '../../../electron/engine/provision/plan/emptied-hosts.ts';
 import { accountOf } from '../../../electron/engine/provision/recovery/account.ts';
 import { refuseReturned } from '../../../electron/engine/provision/recovery/majority-lost.ts';
 import { orderRefusals } from '../../../electron/engine/provision/recovery/unfinished.ts';
 import { fenceData } from '../../../electron/engine/provision/reseed/fence.ts';
-import { refuseSeedingAgain } from '../../../electron/engine/provision/reseed/new-writes.ts';
 import { judgeCommand, orderedGeneration } from '../../../electron/engine/provision/restoring/consent.ts';
 import { destroy } from '../../../electron/engine/provision/rollout/removal.ts';
 import type { ProvisioningParts } from '../../../electron/engine/provision/rollout/rollout.ts';
@@ -63,7 +63,7 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
       return { ...judged, continues: judged.continues && unfinishedReseed(cluster)?.stage !== 'served' };
     }),
   ],
-  emptiedHostsSeededAgain: () => [swapProperty(refuseSeedingAgain, 'run', () => undefined)],
+  emptiedHostsSeededAgain: () => [swap<typeof emptiedMembers>(emptiedMembers, () => () => [])],
   undoChoosesAnew: () => [swap(orderedGeneration, () => () => null)],
   authorityWithoutMajority: () => [swap(isMajority, () => () => true)],
   applyFinishesDestruction: () => [

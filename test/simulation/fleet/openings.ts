@@ -54,7 +54,7 @@ const writeDuringAbandon: Opening = {
   },
 };
 
-/** A restore or recovery is killed once its nodes run. They take writes, and most of them lose their disks. */
+/** A restore or recovery is killed once its nodes run. They take writes, and most of them lose their disks. The others may be away. */
 const disksLostMidway: Opening = {
   async play({ world, operator, backup, play }) {
     const [change, given] = world.random.pick([
@@ -66,6 +66,8 @@ const disksLostMidway: Opening = {
     await operator.give(given, killAmong(world, `${change}: Check the hosts again`, 5));
     await sleep(NOTICED_MS);
     world.loseMajority(1);
+    if (world.random.chance(0.3))
+      for (const { machine } of world.nodes.running()) world.takeAway(machine.name, AWAY_MS);
     await sleep(NOTICED_MS);
     await play(world.random.pick([given, given, order.apply]), KILLS);
   },

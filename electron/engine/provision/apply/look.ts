@@ -97,9 +97,14 @@ export async function lookAtHost(
     holds: {
       config: observed.contents.has(place.node(at.nodeId).config),
       data: observed.filled.has(seen.dataDir),
+      seed: desired.some(isSeed) && !steps.some(({ resource }) => isSeed(resource)),
       met: membersMetIn(observed.contents.get(`${seen.dataDir}/${KNOWN_DISKS_FILE}`)),
     },
   };
+}
+
+function isSeed(resource: Resource): boolean {
+  return resource.kind === 'shipped' && resource.source === 'seed';
 }
 
 function firstRefusal(findings: readonly Finding[]): FailureFacts | null {

@@ -7,9 +7,10 @@ import type { Disk } from '../../hosts/disk.ts';
 import type { GatheredFacts } from '../../hosts/facts.ts';
 import { isLocalOnly } from '../../hosts/own-address.ts';
 import { type Advice, advice } from '../../status/advice.ts';
+import { sharesPort } from '../../store/records.ts';
 import type { FleetStore } from '../../store/store.ts';
 import { addressFindings, peerNameFinding } from '../plan/address-fitness.ts';
-import type { Finding } from '../plan/check-item.ts';
+import { type Finding, fail, refusing } from '../plan/check-item.ts';
 import { diskFindings, type Folder } from '../plan/disk-fitness.ts';
 import { judgeFitness, NEEDED_FOR_DATA_BYTES, NEEDED_FREE_BYTES } from '../plan/fitness.ts';
 import type { HostStep } from '../plan/host-plan.ts';
@@ -74,12 +75,28 @@ export function findingsFor(store: FleetStore, wish: HostWish, seen: Seen): Find
   });
   const closed = isRunning || member.dataFolder === null ? null : closedFolderFinding(seen.closed, member.dataFolder);
   return [
-    ...[closed].filter((one) => one !== null),
+    ...[replacedFinding(store, wish), closed].filter((one) => one !== null),
     ...findings,
     ...(state === null ? [] : diskFindings(state).filter(({ refusal }) => refusal !== undefined)),
     ...[metrics].filter((one) => one !== null),
     ...surroundings(wish, seen, store.getCluster(cluster.clusterId) === null),
   ];
+}
+
+/** An interrupted replacement on one host leaves two members with the same ports. Only that change can take the old one out. */
+function replacedFinding(store: FleetStore, { cluster, member, host, isNewcomer, members }: HostWish): Finding | null {
+  const old = store.listMembers(cluster.clusterId).find((one) => sharesPort(one, member));
+  if (old === undefined || old.nodeId === member.nodeId || isNewcomer) return null;
+  if (!members.some(({ nodeId }) => nodeId === old.nodeId)) return null;
+  const nextStep = 'Replace it again to continue, or abandon that. Without a quorum, recover the cluster.';
+  const folder = member.dataFolder ?? undefined;
+  return {
+    ...refusing('portInUse', fail('ports', `${member.name} is to replace ${old.name}, and has its ports`, nextStep)),
+    remedies: [
+      { kind: 'replaceNode', cluster: cluster.name, node: old.name, host: host.name, folder },
+      { kind: 'abandonChange', cluster: cluster.name },
+    ],
+  };
 }
 
 /** Only a new cluster is refused for these. One that exists must remain repairable, so its plan only warns. */

@@ -6,12 +6,15 @@
 import * as z from 'zod';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import { type Advice, advice } from '../../status/advice.ts';
+import { isUnproven } from '../../status/unfinished-order.ts';
 import type { StoredCluster, StoredMember } from '../../store/records.ts';
 
 /** What a host has of its node. */
 export interface Holding {
   readonly config: boolean;
   readonly data: boolean;
+  /** The snapshot that the present generation begins with. */
+  readonly seed: boolean;
   /** Member slots of the peers that its node has met. */
   readonly met: readonly number[];
 }
@@ -33,29 +36,40 @@ interface SeenMember extends Pick<StoredMember, 'name' | 'joined' | 'memberSlot'
   readonly holds?: Holding | undefined;
 }
 
-interface KnownCluster extends Pick<StoredCluster, 'name' | 'lifecycle' | 'wasProvisioned'> {
+interface KnownCluster extends Pick<StoredCluster, 'name' | 'lifecycle' | 'wasProvisioned' | 'beginnings'> {
   readonly founders: readonly unknown[];
-  readonly beginnings?: readonly { readonly hasServed: boolean }[] | undefined;
 }
 
-/** Why the missing nodes must not be installed again. null: they may. */
-export function emptiedMajority(known: KnownCluster, members: readonly SeenMember[]): Advice | null {
-  const { name: cluster, lifecycle, founders, beginnings, wasProvisioned } = known;
-  const wasWhole = lifecycle === 'provisioned' || (wasProvisioned === true && beginnings === undefined);
-  // A creation starts no node before a majority is installed. An unfinished generation brings its own data.
-  const hasRun = beginnings?.at(-1)?.hasServed ?? members.some(({ holds }) => holds?.data);
-  if (!wasWhole && !hasRun) return null;
-  const emptied = members.filter(({ holds }) => holds !== undefined && !holds.config && !holds.data);
+/** The members of which nothing is left, if one of them may have voted. They must not be installed again. */
+export function emptiedMembers<Member extends SeenMember>(known: KnownCluster, members: readonly Member[]): Member[] {
+  const { lifecycle, founders, beginnings, wasProvisioned } = known;
+  const isCreation = lifecycle !== 'provisioned' && wasProvisioned !== true && beginnings === undefined;
+  // A creation starts no node before a majority is installed.
+  if (isCreation && members.every(({ holds }) => holds?.data === false)) return [];
+  // A restore sends its seed before any node starts, so a host that still has it was not emptied since.
+  const isLeft = ({ config, data, seed }: Holding) => config || data || (seed && isUnproven(known));
+  const emptied = members.filter(({ holds }) => holds !== undefined && !isLeft(holds));
   const founding = emptied.filter(({ joined }) => joined === null);
-  const isMajority = founding.length > (founders.length || members.length) / 2;
-  // An unfinished creation may not have reached a host yet.
-  const wasInstalled = ({ memberSlot }: SeenMember) =>
-    wasWhole || members.some(({ holds }) => holds?.met.includes(memberSlot));
-  if (!isMajority && !founding.some(wasInstalled)) return null;
+  // An unfinished creation or addition may not have reached a host yet.
+  const wasInstalled = ({ memberSlot, joined }: Member) =>
+    (!isCreation && joined === null) || members.some(({ holds }) => holds?.met.includes(memberSlot));
+  return founding.length > (founders.length || members.length) / 2 || emptied.some(wasInstalled) ? emptied : [];
+}
+
+/** Why an apply must not install the missing nodes. null: it may. */
+export function emptiedRefusal(known: KnownCluster, members: readonly SeenMember[]): Advice | null {
+  const emptied = emptiedMembers(known, members);
+  const hasMajority = emptied.length < members.length / 2;
+  // Only an apply finishes the restore of an earlier release, and no node can be replaced before that.
+  if (emptied.length === 0 || (hasMajority && isUnproven(known))) return null;
+  return sayEmptied(known.name, emptied, hasMajority);
+}
+
+/** `hasMajority`: the other members are one. */
+export function sayEmptied(cluster: string, emptied: readonly SeenMember[], hasMajority: boolean): Advice {
   const nodes = listed(emptied.map(({ name, host }) => `${name} on ${host}`));
-  const cause = `Nothing is left of ${nodes}. Installing that again would start ${isMajority ? cluster : 'a voter'} without its data. If a disk is not mounted, mount it.`;
-  if (emptied.length >= members.length / 2)
-    return advice(`${cause} Otherwise recover the cluster.`, { kind: 'recoverCluster', cluster });
+  const cause = `Nothing is left of ${nodes}. Installing that again would start ${hasMajority ? 'a voter' : cluster} without its data. If a disk is not mounted, mount it.`;
+  if (!hasMajority) return advice(`${cause} Otherwise recover the cluster.`, { kind: 'recoverCluster', cluster });
   const ways = emptied.map(({ name: node, host }) => ({ kind: 'replaceNode', cluster, node, host }) as const);
   return advice(`${cause} Otherwise replace what is lost.`, ...ways);
 }

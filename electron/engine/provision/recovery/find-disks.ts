@@ -4,6 +4,7 @@ import { failureOf } from '../../failures/failure.ts';
 import { hasFolder } from '../../port/probes.ts';
 import type { StoredCluster, StoredMember } from '../../store/records.ts';
 import type { ClusterContext } from '../apply/context.ts';
+import { configuredDataDir } from '../members/move-scripts.ts';
 import { type NodeOnHost, type Reading, reachNode, surveyFolder } from '../salvage/read-folder.ts';
 import { listDataFolders } from '../salvage/salvage-scripts.ts';
 import type { Disk } from '../salvage/salvage.ts';
@@ -14,6 +15,8 @@ export interface FoundNode {
   /** `away`: the host does not answer. `unreadable`: it does, and reading failed. */
   readonly trouble: { readonly kind: 'away' | 'unreadable'; readonly text: string } | null;
   readonly isWritable: boolean;
+  /** Its host has neither its data nor its configuration. */
+  readonly isEmptied?: boolean;
   /** The id of the generation for which its data was fenced. */
   readonly supersededBy?: string | undefined;
   readonly disks: readonly Disk[];
@@ -50,7 +53,9 @@ export async function findNode(parts: ClusterContext, member: StoredMember, sear
     }
     const foreign = disks.find(({ survey }) => !isOwn(survey, member));
     if (foreign) return notRead(parts, member, { kind: 'unreadable', text: `${on.dataDir} holds another node's data` });
-    return { member, host: on.host.name, trouble: null, isWritable, supersededBy, disks };
+    const { config } = on.place.node(member.nodeId);
+    const isEmptied = paths.length === 0 && !(await parts.port.read(configuredDataDir, config, { login, signal }));
+    return { member, host: on.host.name, trouble: null, isWritable, isEmptied, supersededBy, disks };
   } catch (error) {
     signal.throwIfAborted();
     const { message, stderr } = failureOf(error);

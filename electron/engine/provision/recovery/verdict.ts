@@ -4,12 +4,12 @@ import { wayToRenew } from '../../../contract/certificates.ts';
 import type { RecoveredNode } from '../../../contract/recovery.ts';
 import { type Advice, advice, joined } from '../../status/advice.ts';
 import { isServing } from '../../status/cluster-status.ts';
-import { generationOf } from '../../store/records.ts';
+import { generationOf, sharesPort } from '../../store/records.ts';
 import { parseGenerationId } from '../../../../cluster-node/contract/generation.ts';
 import { differ, sayUnused } from '../plan/one-side.ts';
 import type { RecoveryFacts } from './facts.ts';
 import type { FoundNode } from './find-disks.ts';
-import { isGenerationUnused, rivalSince } from './remains.ts';
+import { rivalSince } from './remains.ts';
 import { laterWrites, orderRefusals, sayOvertaken, unreadMembers } from './unfinished.ts';
 
 export interface Verdict {
@@ -46,10 +46,9 @@ export function verdictOf(facts: RecoveryFacts): Verdict {
 }
 
 /** If one of its nodes is lost meanwhile, or is to be left out, the recovery begins anew. */
-function isContinued({ cluster, isBegun, nodes, without }: RecoveryFacts): boolean {
+function isContinued({ isBegun, nodes, without }: RecoveryFacts): boolean {
   const members = nodes.filter(({ member }) => !member.isLeaving);
-  if (!isBegun || !members.every((node) => isFit(node, without))) return false;
-  return unreadMembers({ nodes }).length <= members.length / 2 || isGenerationUnused(cluster, nodes);
+  return isBegun && members.every((node) => isFit(node, without) && !node.isEmptied);
 }
 
 /** The generation has served, and nothing is left of what it wrote. */
@@ -62,12 +61,17 @@ function isFit({ member, trouble, isWritable }: FoundNode, without: readonly str
   return trouble === null && isWritable && member.moving === null && !without.includes(member.nodeId);
 }
 
+function mayGoOn(node: FoundNode, { nodes, without }: RecoveryFacts): boolean {
+  // The data of a former member may be all that is left of some writes. It returns only if no member can go on.
+  const isNeeded = !node.member.isLeaving || nodes.every((one) => one.member.isLeaving || !isFit(one, without));
+  return isNeeded && isFit(node, without);
+}
+
 function nodeOf(node: FoundNode, facts: RecoveryFacts): RecoveredNode {
   const { member, host, trouble, disks } = node;
   const disk = trouble?.kind ?? (disks.length === 0 ? 'empty' : 'read');
-  // The data of a former member may be all that is left of some writes. It returns only if no member can go on.
-  const isNeeded = !member.isLeaving || facts.nodes.every((one) => one.member.isLeaving || !isFit(one, facts.without));
-  const survives = isNeeded && isFit(node, facts.without);
+  // A node and the one that was to replace it on its host cannot both run.
+  const survives = facts.nodes.find((one) => sharesPort(one.member, member) && mayGoOn(one, facts)) === node;
   return { nodeId: member.nodeId, name: member.name, host, disk, found: sayFound(node, facts), survives };
 }
 

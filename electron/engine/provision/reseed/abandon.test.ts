@@ -46,7 +46,7 @@ it('is refused before its first change once the generation has served', async ()
 
 it('neither refuses nor starts the generation again while no write was seen', () => {
   const { steps, cluster } = planOf({ hasServed: false });
-  const guarded = steps.filter(({ title }) => /^(Refuse|Install)/.test(title));
+  const guarded = steps.filter(({ title }) => /^(Refuse|Leave out|Install)/.test(title));
   expect(guarded.map(({ applies }) => applies?.({ cluster } as ClusterWork))).toEqual([false, false, false, false]);
 });
 

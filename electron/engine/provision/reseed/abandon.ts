@@ -18,7 +18,6 @@ import { wishesOf } from '../rollout/planning.ts';
 import { type ClusterStep, type ClusterWork, type ProvisioningParts, WHOLE } from '../rollout/rollout.ts';
 import { type NodeOnHost, reachNode, surveyFolder } from '../salvage/read-folder.ts';
 import { runOnNode, stopGeneration as stopOnHost } from './fence.ts';
-import { showsWrites } from './new-writes.ts';
 import { beforeOrder, generationIdOfOrder } from './order.ts';
 import { continueGeneration, markAs, markIncomplete } from './phases.ts';
 import { takingBack } from './take-back.ts';
@@ -170,7 +169,8 @@ async function mayHaveServed(work: ClusterWork, order: ReseedOrder, nodes: reado
     const surveys = await Promise.all(nodes.map(survey));
     const some = surveys
       .filter(({ generationId }) => generationId === generationIdOfOrder(cluster, order))
-      .some((survey) => showsWrites(survey, seed.slot));
+      // A write is on the disks of a majority before it is acknowledged, in a slot after the seed's.
+      .some(({ chosenUpTo, accepted, damaged }) => chosenUpTo > seed.slot || accepted.length + damaged.length > 0);
     return { state: 'succeeded', detail: some ? 'there are some' : 'there are none', found: some };
   });
   return found;

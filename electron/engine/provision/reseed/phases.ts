@@ -20,13 +20,13 @@ import {
 } from '../../store/records.ts';
 import { hostStepsOf, stepName } from '../apply/host-apply.ts';
 import { allHosts } from '../rollout/all-hosts.ts';
+import { leaveOutEmptied } from '../rollout/emptied.ts';
 import { checkHosts } from '../rollout/hosts-away.ts';
 import * as phase from '../rollout/phases.ts';
 import { wishesOf, withVersions } from '../rollout/planning.ts';
 import { type ClusterStep, type ClusterWork, onAllHosts, type Rollout, rowsOn, WHOLE } from '../rollout/rollout.ts';
 import { reachNode } from '../salvage/read-folder.ts';
 import { fenceData, runOnNode } from './fence.ts';
-import { refuseSeedingAgain } from './new-writes.ts';
 import { generationIdOfOrder, orderOf } from './order.ts';
 import { majorityOf } from '../../../../cluster-node/contract/configuration.ts';
 
@@ -108,7 +108,7 @@ export function startGeneration(says: Partial<Record<'setAside' | 'start' | 'ser
 export function continueGeneration(needs: 'all' | 'majority', says?: string): ClusterStep[] {
   return [
     checkHosts(needs),
-    refuseSeedingAgain,
+    leaveOutEmptied(needs),
     markAs('provisioning'),
     ...startGeneration(says === undefined ? {} : { start: says }),
   ];

@@ -6,6 +6,7 @@ import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { KeyChanges, RestoreConsent, RestorePreview } from '../../../contract/restore.ts';
 import { previewOfPlan } from '../../changes/admission.ts';
 import type { Change, Plan } from '../../changes/change.ts';
+import { remediesOf, textOf } from '../../status/advice.ts';
 import { isServing } from '../../status/cluster-status.ts';
 import { counted } from '../../status/wording.ts';
 import { generationOf } from '../../store/records.ts';
@@ -188,7 +189,13 @@ function outcomeOf(rollout: Rollout, source: Source): string {
   const { name, beginnings } = rollout.parts.store.cluster(rollout.cluster.clusterId);
   rollout.run.recommend([{ kind: 'undoRestore', cluster: name }]);
   const nodes = counted(rollout.hosts.length, 'node');
-  return `${name} serves ${source.name} on ${nodes}, from revision ${beginnings?.at(-1)?.revision}. Clients keep their endpoints and files. The data from before is set aside on the hosts.${sayHostsAway(rollout)}`;
+  return `${name} serves ${source.name} on ${nodes}, from revision ${beginnings?.at(-1)?.revision}. Clients keep their endpoints and files. The data from before is set aside on the hosts.${sayHostsAway(rollout)}${sayHostsEmptied(rollout)}`;
+}
+
+function sayHostsEmptied({ emptied, run }: Rollout): string {
+  if (emptied === undefined) return '';
+  run.recommend(remediesOf([emptied]).remedies ?? []);
+  return ` ${textOf(emptied)}`;
 }
 
 /** What is left for hosts that did not answer, after a space. Empty if all did. Recommends the apply. */

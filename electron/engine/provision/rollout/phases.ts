@@ -1,21 +1,18 @@
 /** The steps that changes of a whole cluster are made of. See `../provisioning.ts` for their order. */
 import { follow, memberOf } from '../../changes/follow.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
-import { objections } from '../../status/advice.ts';
 import { isServing } from '../../status/cluster-status.ts';
-import { dataFoldersOf, type StoredCluster, type StoredMember } from '../../store/records.ts';
+import { dataFoldersOf, type StoredMember } from '../../store/records.ts';
 import { takeCapture } from '../apply/capture.ts';
 import type { ClusterContext } from '../apply/context.ts';
 import type { HostApply } from '../apply/host-apply.ts';
 import type { HostWish } from '../apply/host-wish.ts';
 import { verifyServing, waitForQuorum } from '../apply/serving.ts';
-import { emptiedMajority } from '../plan/emptied-hosts.ts';
 import { type PlanRecord, plannedOnHost, whatChanged } from '../plan/plan-record.ts';
 import { allHosts } from './all-hosts.ts';
 import { loadedDigestOf } from './certificate-hosts.ts';
 import { LOADED_WITHIN_MS } from './node-files.ts';
 import { hostsLeft } from './hosts-away.ts';
-import { refusedBy } from '../../changes/admission.ts';
 import { restartInTurn, type Turn } from './rolling.ts';
 import { type Rollout, type ClusterStep, onAllHosts, WHOLE } from './rollout.ts';
 import { stoppedOnPurpose } from '../../changes/stopped-nodes.ts';
@@ -42,18 +39,6 @@ export const refuseStalePlan = (agreed: PlanRecord): ClusterStep =>
         message: `The plan ${agreed.hash} is no longer what would be done: ${whatChanged(agreed.hosts, now)}. Nothing was changed.`,
         nextStep: 'Plan again, review the new plan, and apply it.',
       });
-    },
-  });
-
-/** `before`: the cluster before this operation. */
-export const refuseEmptyMajority = (before: StoredCluster): ClusterStep =>
-  onAllHosts('none', {
-    title: 'Refuse to start a majority without its data',
-    run({ hosts, away }) {
-      const named = ({ wish }: HostApply) => ({ ...wish.member, host: wish.host.name });
-      const seen = [...hosts.map((one) => ({ ...named(one), holds: one.looked.holds })), ...away.map(named)];
-      const refusal = emptiedMajority(before, seen);
-      if (refusal !== null) throw refusedBy(objections([refusal], []));
     },
   });
 
@@ -161,7 +146,8 @@ export const awaitQuorum = onAllHosts('none', {
 
 export const noteServing = onAllHosts('none', {
   title: 'Note that the generation serves',
-  run: ({ parts, cluster, away }) => parts.seeds.planted(cluster.clusterId, { isEverywhere: away.length === 0 }),
+  run: ({ parts, cluster, away, emptied }) =>
+    parts.seeds.planted(cluster.clusterId, { isEverywhere: away.length === 0 && emptied === undefined }),
 });
 
 export const testWrite = onAllHosts('touchesData', {

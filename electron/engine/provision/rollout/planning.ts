@@ -25,7 +25,7 @@ import type { HostWish } from '../apply/host-wish.ts';
 import { type LookedHost, lookAtHost, sha256 } from '../apply/look.ts';
 import { plannedHost, type WantedPorts } from '../apply/planned-host.ts';
 import { type JudgedPlan, planCluster } from '../plan/cluster-plan.ts';
-import { emptiedMajority } from '../plan/emptied-hosts.ts';
+import { emptiedRefusal } from '../plan/emptied-hosts.ts';
 import { firewallHints } from '../plan/firewall.ts';
 import { objectionsTo } from '../plan/fitness.ts';
 import { targetOfStep } from '../plan/host-plan.ts';
@@ -284,7 +284,7 @@ async function planOnHosts(
   const refusals = refusalsOf(wishes.filter((wish) => !left.includes(wish)));
   if (refusals.length > 0) return refusedPlan(judged, refusals);
   const seen = wishes.map((wish) => ({ ...wish.member, host: wish.host.name, holds: foundOf(wish)?.found?.holds }));
-  const emptied = wishes[0] && emptiedMajority(wishes[0].cluster, seen);
+  const emptied = wishes[0] && emptiedRefusal(wishes[0].cluster, seen);
   if (emptied) return refusedPlan(judged, [emptied]);
   const inOrder = wishes.flatMap((wish) => {
     const found = foundOf(wish)?.found;

@@ -2,6 +2,7 @@
 import type { ClaimPlace, ClaimRequest, RunnerContext, Step, Work } from '../../changes/change.ts';
 import type { FleetContext } from '../../changes/fleet-change.ts';
 import type { StepName } from '../../operations/operations.ts';
+import type { Advice } from '../../status/advice.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../store/records.ts';
 import type { ApplyContext } from '../apply/context.ts';
 import { HostApply, stepName } from '../apply/host-apply.ts';
@@ -21,10 +22,12 @@ export type ClusterStep = Step<ProvisioningParts>;
 
 /** What the steps of one change share about its hosts. */
 export interface Rollout extends ClusterWork {
-  /** The hosts that are worked on. Invariant: with `away`, one for each member. */
+  /** The hosts that are worked on. Invariant: with `away` and the emptied ones, one for each member. */
   hosts: readonly HostApply[];
   /** Hosts that do not answer, and are left for later. */
   away: readonly HostApply[];
+  /** What to do about the hosts that are left out because they have lost their nodes. */
+  emptied?: Advice;
   /** Those of `hosts` whose nodes stay stopped. */
   stopped: readonly HostApply[];
   /** Those of `hosts` whose nodes were not seen to load their new certificates. */

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
 import type { MembersChange } from '../../../../electron/contract/members.ts';
 import { printed } from '../../../engine/printed.ts';
@@ -63,6 +64,20 @@ describe('the members of a cluster', () => {
     expect((await ann.view()).quorum.voters).toBe(3);
     expect(nodesOn(stage, 2)).toEqual([]);
     await expectNothingToApply(ann);
+  });
+
+  story('are recovered without the node that was to replace one on its host', async (ann, stage) => {
+    const change = { ...add(ann, 2), kind: 'replace', nodeId: (await ann.nodeOn(2)).nodeId } as const;
+    await stage.put(2, 'k');
+    await ann.changeMembers(change, 'node-2');
+    while ((await ann.view()).nodes.length < 4) await sleep(1);
+    await ann.reopen();
+    expect(await ann.plan()).toMatchObject({ remedies: [{ kind: 'replaceNode' }, { kind: 'abandonChange' }] });
+    stage.empty(1, 3);
+    await ann.reopen();
+    await ann.done(ann.recover());
+    expect((await ann.view()).nodes.map(({ name }) => name)).toEqual(['node-1', 'node-2', 'node-3']);
+    expect(await stage.get(2, 'k')).toBe('new');
   });
 
   story('move to another folder and back, and leave nothing there', async (ann, stage) => {

@@ -38,10 +38,7 @@ describe('a restore in place', () => {
     const { backup } = await backUp(ann, stage);
     await ann.killedAt('Write and read', ann.restore(backup));
     await stage.put(3, 'k', 'later');
-    for (const host of [stage.host(1), stage.host(2)]) {
-      host.loseDisk();
-      host.powerOn();
-    }
+    stage.empty(1, 2);
     await ann.reopen();
     expect(await ann.failure(ann.restore(backup))).toMatchObject({
       kind: 'refused',
@@ -49,6 +46,59 @@ describe('a restore in place', () => {
     });
     await ann.done(ann.recover());
     await expectServed(stage, 'later', { at: [3] });
+  });
+
+  story('is not continued on emptied hosts while the only disk with its writes is away', async (ann, stage) => {
+    const { backup } = await backUp(ann, stage);
+    await ann.reaches('Verify', ann.restore(backup));
+    ann.close();
+    await stage.put(3, 'k', 'later');
+    stage.empty(1, 2);
+    stage.powerOff(3);
+    await ann.reopen();
+    expect(await ann.failure(ann.restore(backup))).toMatchObject({ remedies: [{ kind: 'recoverCluster' }] });
+    stage.powerOn(3);
+    await ann.reopen();
+    await ann.done(ann.recover());
+    await expectServed(stage, 'later', { at: [3] });
+  });
+
+  story('is continued without one emptied host, whose node can then be replaced', async (ann, stage) => {
+    const { backup } = await backUp(ann, stage);
+    await ann.killedAt('Verify', ann.restore(backup));
+    await stage.put(3, 'k', 'later');
+    stage.empty(1);
+    await ann.reopen();
+    const { remedies } = await ann.done(ann.restore(backup));
+    expect(remedies).toContainEqual({ kind: 'replaceNode', cluster: 'main', node: 'node-1', host: 'host-1' });
+    expect(stage.nodes.running()).toHaveLength(2);
+    const [{ nodeId }, hostId] = [await ann.nodeOn(1), ann.hostId(1)];
+    await ann.done(
+      ann.changeMembers(
+        {
+          kind: 'replace',
+          clusterId: ann.clusterId,
+          nodeId,
+          hostId,
+          dataFolder: null,
+          peerPort: null,
+          clientPort: null,
+        },
+        'node-1',
+      ),
+    );
+    await ann.whole();
+    await expectNothingToApply(ann);
+    await expectServed(stage, 'later');
+  });
+
+  story('is continued on hosts that were emptied before it began', async (ann, stage) => {
+    const { backup } = await backUp(ann, stage);
+    stage.empty(1, 2, 3);
+    await ann.reopen();
+    await ann.killedAt('Begin the generation', ann.restore(backup));
+    await ann.done(ann.restore(backup));
+    await expectServed(stage, 'old');
   });
 
   story('lets no node start on the data that it has superseded, and refuses other commands', async (ann, stage) => {

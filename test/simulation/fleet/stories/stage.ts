@@ -95,6 +95,12 @@ export class Stage extends World {
     for (const number of hosts) this.host(number).powerOn();
   }
 
+  /** They come back with new disks. */
+  empty(...hosts: number[]): void {
+    for (const number of hosts) this.host(number).loseDisk();
+    this.powerOn(...hosts);
+  }
+
   /** From now on, just these hosts take no new login. Their nodes go on. */
   refuseSsh(hosts: readonly number[]): void {
     this.#withoutSsh.clear();
