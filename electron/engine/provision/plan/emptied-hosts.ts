@@ -46,7 +46,7 @@ export function emptiedMembers<Member extends SeenMember>(known: KnownCluster, m
   const isCreation = lifecycle !== 'provisioned' && wasProvisioned !== true && beginnings === undefined;
   // A creation starts no node before a majority is installed.
   if (isCreation && members.every(({ holds }) => holds?.data === false)) return [];
-  // A restore sends its seed before any node starts, so a host that still has it was not emptied since.
+  // A host that was empty before a restore has its fence as data. From an earlier release it has only the seed.
   const isLeft = ({ config, data, seed }: Holding) => config || data || (seed && isUnproven(known));
   const emptied = members.filter(({ holds }) => holds !== undefined && !isLeft(holds));
   const founding = emptied.filter(({ joined }) => joined === null);
@@ -62,14 +62,13 @@ export function emptiedRefusal(known: KnownCluster, members: readonly SeenMember
   const hasMajority = emptied.length < members.length / 2;
   // Only an apply finishes the restore of an earlier release, and no node can be replaced before that.
   if (emptied.length === 0 || (hasMajority && isUnproven(known))) return null;
-  return sayEmptied(known.name, emptied, hasMajority);
+  return sayEmptied(known.name, emptied, hasMajority ? 'replace' : 'recover');
 }
 
-/** `hasMajority`: the other members are one. */
-export function sayEmptied(cluster: string, emptied: readonly SeenMember[], hasMajority: boolean): Advice {
+export function sayEmptied(cluster: string, emptied: readonly SeenMember[], way: 'replace' | 'recover'): Advice {
   const nodes = listed(emptied.map(({ name, host }) => `${name} on ${host}`));
-  const cause = `Nothing is left of ${nodes}. Installing that again would start ${hasMajority ? 'a voter' : cluster} without its data. If a disk is not mounted, mount it.`;
-  if (!hasMajority) return advice(`${cause} Otherwise recover the cluster.`, { kind: 'recoverCluster', cluster });
+  const cause = `Nothing is left of ${nodes}. Installing that again would start ${way === 'replace' ? 'a voter' : cluster} without its data. If a disk is not mounted, mount it.`;
+  if (way === 'recover') return advice(`${cause} Otherwise recover the cluster.`, { kind: 'recoverCluster', cluster });
   const ways = emptied.map(({ name: node, host }) => ({ kind: 'replaceNode', cluster, node, host }) as const);
   return advice(`${cause} Otherwise replace what is lost.`, ...ways);
 }

@@ -1,5 +1,5 @@
 /** Asks the hosts of a cluster what is left of each node. Changes nothing. */
-import { parseGenerationId } from '../../../../cluster-node/contract/generation.ts';
+import { generationIdOf, parseGenerationId } from '../../../../cluster-node/contract/generation.ts';
 import { failureOf } from '../../failures/failure.ts';
 import { hasFolder } from '../../port/probes.ts';
 import type { StoredCluster, StoredMember } from '../../store/records.ts';
@@ -15,7 +15,7 @@ export interface FoundNode {
   /** `away`: the host does not answer. `unreadable`: it does, and reading failed. */
   readonly trouble: { readonly kind: 'away' | 'unreadable'; readonly text: string } | null;
   readonly isWritable: boolean;
-  /** Its host has neither its data nor its configuration. */
+  /** Its host has no data, no configuration, and not the fence with which the present generation began. */
   readonly isEmptied?: boolean;
   /** The id of the generation for which its data was fenced. */
   readonly supersededBy?: string | undefined;
@@ -54,7 +54,10 @@ export async function findNode(parts: ClusterContext, member: StoredMember, sear
     const foreign = disks.find(({ survey }) => !isOwn(survey, member));
     if (foreign) return notRead(parts, member, { kind: 'unreadable', text: `${on.dataDir} holds another node's data` });
     const { config } = on.place.node(member.nodeId);
-    const isEmptied = paths.length === 0 && !(await parts.port.read(configuredDataDir, config, { login, signal }));
+    const isEmptied =
+      paths.length === 0 &&
+      supersededBy !== generationIdOf(cluster) &&
+      !(await parts.port.read(configuredDataDir, config, { login, signal }));
     return { member, host: on.host.name, trouble: null, isWritable, isEmptied, supersededBy, disks };
   } catch (error) {
     signal.throwIfAborted();

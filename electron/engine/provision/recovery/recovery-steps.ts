@@ -15,6 +15,7 @@ import { counted } from '../../status/wording.ts';
 import { generationOf, type StoredMember } from '../../store/records.ts';
 import { stepName } from '../apply/host-apply.ts';
 import { LEASES_END } from '../plan/lease-words.ts';
+import { sayHostsLeftOut } from '../reseed/left-out.ts';
 import {
   continueGeneration,
   generationSteps,
@@ -112,10 +113,12 @@ export function beginningSteps(
   return { steps, outcome: (work) => outcomeOf(rolloutOf(work), kept) };
 }
 
-export function continuingSteps({ cluster }: RecoveryFacts, survivors: readonly FoundNode[]): Steps {
-  const says = `Set the old data aside and start ${namesOf(survivors)} with the recovered data, where that is not done yet.`;
+export function continuingSteps({ cluster, nodes }: RecoveryFacts, survivors: readonly FoundNode[]): Steps {
+  const members = nodes.filter(({ member }) => !member.isLeaving);
+  const started = survivors.filter(({ isEmptied }) => !isEmptied);
+  const says = `Set the old data aside and start ${namesOf(started)} with the recovered data, where that is not done yet.`;
   return {
-    steps: [workOn(survivors), ...continueGeneration('all', says), ...lastSteps(generationOf(cluster) - 1)],
+    steps: [workOn(members), ...continueGeneration(says), ...lastSteps(generationOf(cluster) - 1)],
     outcome: (work) => outcomeOf(rolloutOf(work), ''),
   };
 }
@@ -245,14 +248,21 @@ async function stopFormer({ parts, run, log, cluster: { clusterId } }: ClusterWo
   await Promise.all(reached.map(stop));
 }
 
-function outcomeOf({ parts: { store }, cluster: { name, clusterId }, hosts, run }: Rollout, kept: string): string {
+function outcomeOf(rollout: Rollout, kept: string): string {
+  const {
+    parts: { store },
+    cluster: { name, clusterId },
+    hosts,
+    run,
+  } = rollout;
+  const isSmall = store.listMembers(clusterId).length < 3;
   const unreached = store.listLeaving(clusterId).filter(({ former }) => former?.hasStoodDown === false);
   const former =
     unreached.length === 0
       ? ''
       : ` ${listed(unreached.map((member) => member.name))} could not be stopped: keep clients away from there until the status says "stopped for good".`;
-  if (hosts.length < 3) run.recommend([{ kind: 'addNode', cluster: name }]);
-  const margin = hosts.length < 3 ? ' It tolerates no failure until you add nodes.' : '';
+  if (isSmall) run.recommend([{ kind: 'addNode', cluster: name }]);
+  const margin = isSmall ? ' It tolerates no failure until you add nodes.' : '';
   const nodes = listed(hosts.map(({ wish }) => wish.member.name));
-  return `${name} serves again on ${nodes}, ${sayKeptAccess(hosts.map(({ wish }) => wish))}${kept}${margin}${former}`;
+  return `${name} serves again on ${nodes}, ${sayKeptAccess(hosts.map(({ wish }) => wish))}${kept}${margin}${former}${sayHostsLeftOut(rollout)}`;
 }

@@ -1,7 +1,7 @@
 /** Recovers a cluster from a lost majority, with the nodes and disks that are left. */
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { RecoveryOrder, RecoveryPreview, RecoveryWish } from '../../../contract/recovery.ts';
-import { previewOfPlan } from '../../changes/admission.ts';
+import { previewOfPlan, refusedBy } from '../../changes/admission.ts';
 import type { SlowChange } from '../../changes/slow-change.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import { asNextStep } from '../../status/advice.ts';
@@ -50,7 +50,9 @@ export const recovery: SlowChange<Order, RecoveryFacts, ProvisioningParts> = {
     const verdict = verdictOf(facts);
     const { continues, refusals, warnings } = verdict;
     const survivors = facts.nodes.filter((_, at) => verdict.nodes[at]?.survives);
-    const lost = facts.nodes.filter(({ trouble }) => trouble?.kind === 'away').map(({ member }) => member);
+    const lost = facts.nodes
+      .filter(({ trouble, member }) => trouble?.kind === 'away' && (member.isLeaving || !continues))
+      .map(({ member }) => member);
     const acceptLoss = agreed?.acceptLoss === true;
     return {
       ...headOf(
@@ -96,7 +98,18 @@ function headOf(cluster: StoredCluster, survivors: readonly string[]) {
 const refuseWithoutKey: ClusterStep = {
   title: 'Check that this console has the CA key',
   risk: 'none',
-  run: ({ parts, cluster }) => parts.keysOf(cluster.clusterId).refuseWithoutKey(cluster.name),
+  async run({ parts, cluster: { clusterId, name: cluster } }) {
+    const keys = parts.keysOf(clusterId);
+    if ((await keys.authorityHere()).certificates.length > 0) return keys.refuseWithoutKey(cluster);
+    const text = `This console has no CA of ${cluster}. If its creation did not finish, there is nothing to recover: apply the plan, or destroy it.`;
+    throw refusedBy({
+      refusals: [text],
+      remedies: [
+        { kind: 'applyPlan', cluster },
+        { kind: 'destroyCluster', cluster },
+      ],
+    });
+  },
 };
 
 /** null: it is the recovery that the operator has accepted. */

@@ -7,6 +7,7 @@ import { isServing } from '../../status/cluster-status.ts';
 import { generationOf, sharesPort } from '../../store/records.ts';
 import { parseGenerationId } from '../../../../cluster-node/contract/generation.ts';
 import { differ, sayUnused } from '../plan/one-side.ts';
+import { isMajority } from '../rollout/some-hosts.ts';
 import type { RecoveryFacts } from './facts.ts';
 import type { FoundNode } from './find-disks.ts';
 import { rivalSince } from './remains.ts';
@@ -29,7 +30,8 @@ export function verdictOf(facts: RecoveryFacts): Verdict {
   const survivors = nodes.filter(({ survives }) => survives);
   const ofOrder = orderRefusals(facts, continues);
   if (continues) {
-    const warnings = ofOrder.length === 0 ? [...laterWrites(facts), ...formerWarnings(facts, nodes)] : [];
+    const former = nodes.filter((_, at) => facts.nodes[at]?.member.isLeaving);
+    const warnings = ofOrder.length === 0 ? [...laterWrites(facts), ...formerWarnings(facts, former)] : [];
     return { continues, nodes, refusals: ofOrder, warnings, losesAll: false };
   }
   const refusals = ofOrder.length > 0 ? ofOrder : refusalsOf(facts, survivors);
@@ -45,10 +47,12 @@ export function verdictOf(facts: RecoveryFacts): Verdict {
   return { continues, nodes, refusals, warnings: refusals.length === 0 ? warnings : [], losesAll };
 }
 
-/** If one of its nodes is lost meanwhile, or is to be left out, the recovery begins anew. */
-function isContinued({ isBegun, nodes, without }: RecoveryFacts): boolean {
+/** It goes on without a minority that was emptied, or that is away while the others serve. After other losses it begins anew. */
+function isContinued({ isBegun, nodes, without, status }: RecoveryFacts): boolean {
   const members = nodes.filter(({ member }) => !member.isLeaving);
-  return isBegun && members.every((node) => isFit(node, without) && !node.isEmptied);
+  const isSpared = ({ trouble }: FoundNode) => trouble?.kind === 'away' && isServing(status) === true;
+  if (!isBegun || !members.every((node) => isFit(node, without) || isSpared(node))) return false;
+  return isMajority(members.filter(({ trouble, isEmptied }) => trouble === null && !isEmptied).length, members.length);
 }
 
 /** The generation has served, and nothing is left of what it wrote. */

@@ -151,7 +151,7 @@ function stopGeneration(order: ReseedOrder, nodes: readonly NodeOnHost[]): Clust
       run: (work) => allHosts(nodes, async (on) => void (await stop(work, on))),
     },
     look('Look for writes that came before the stop'),
-    ...[...continueGeneration('majority'), markAs('provisioned')].map(ifUsed),
+    ...[...continueGeneration(), markAs('provisioned')].map(ifUsed),
     refuse,
   ];
 }

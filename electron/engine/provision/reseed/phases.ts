@@ -105,10 +105,10 @@ export function startGeneration(says: Partial<Record<'setAside' | 'start' | 'ser
 }
 
 /** What is left of an order that was interrupted after `begin`. Nodes that run in the new generation keep their data. */
-export function continueGeneration(needs: 'all' | 'majority', says?: string): ClusterStep[] {
+export function continueGeneration(says?: string): ClusterStep[] {
   return [
-    checkHosts(needs),
-    leaveOutEmptied(needs),
+    checkHosts('majority'),
+    leaveOutEmptied,
     markAs('provisioning'),
     ...startGeneration(says === undefined ? {} : { start: says }),
   ];

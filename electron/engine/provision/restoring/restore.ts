@@ -2,15 +2,13 @@
  * Restores a cluster in place, from a backup or from data that was set aside. Everything that can fail without harm
  * comes before the nodes are stopped.
  */
-import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { KeyChanges, RestoreConsent, RestorePreview } from '../../../contract/restore.ts';
 import { previewOfPlan } from '../../changes/admission.ts';
 import type { Change, Plan } from '../../changes/change.ts';
-import { remediesOf, textOf } from '../../status/advice.ts';
-import { isServing } from '../../status/cluster-status.ts';
 import { counted } from '../../status/wording.ts';
 import { generationOf } from '../../store/records.ts';
 import { LEASES_END } from '../plan/lease-words.ts';
+import { sayHostsLeftOut } from '../reseed/left-out.ts';
 import { continueGeneration, generationSteps, markAs, type NextGeneration, startGeneration } from '../reseed/phases.ts';
 import { raisedAbove } from '../reseed/revision.ts';
 import { keepsOrder } from '../reseed/stored-order.ts';
@@ -141,7 +139,7 @@ function beginning({ revisionBump }: RestoreOrder, facts: RestoreFacts, accepted
 /** What the nodes of the interrupted restore have acknowledged since stays. */
 function continuing(facts: RestoreFacts): Steps {
   const says = `Set the old data aside and start ${startedNodes(facts)} with ${facts.source.name}, where that is not done yet.`;
-  return { steps: [useThisRelease, readRecord, ...continueGeneration('majority', says), markAs('provisioned')] };
+  return { steps: [useThisRelease, readRecord, ...continueGeneration(says), markAs('provisioned')] };
 }
 
 const useThisRelease: ClusterStep = {
@@ -189,19 +187,5 @@ function outcomeOf(rollout: Rollout, source: Source): string {
   const { name, beginnings } = rollout.parts.store.cluster(rollout.cluster.clusterId);
   rollout.run.recommend([{ kind: 'undoRestore', cluster: name }]);
   const nodes = counted(rollout.hosts.length, 'node');
-  return `${name} serves ${source.name} on ${nodes}, from revision ${beginnings?.at(-1)?.revision}. Clients keep their endpoints and files. The data from before is set aside on the hosts.${sayHostsAway(rollout)}${sayHostsEmptied(rollout)}`;
-}
-
-function sayHostsEmptied({ emptied, run }: Rollout): string {
-  if (emptied === undefined) return '';
-  run.recommend(remediesOf([emptied]).remedies ?? []);
-  return ` ${textOf(emptied)}`;
-}
-
-/** What is left for hosts that did not answer, after a space. Empty if all did. Recommends the apply. */
-function sayHostsAway({ parts, away, run, cluster }: Rollout): string {
-  if (away.length === 0 || isServing(parts.nodes.status(cluster.clusterId)) === false) return '';
-  run.recommend([{ kind: 'applyPlan', cluster: cluster.name }]);
-  const hosts = listed(away.map(({ wish }) => wish.host.name));
-  return ` ${hosts} did not answer. The other nodes refuse the old data there: apply the plan when ${away.length === 1 ? 'it is' : 'they are'} back.`;
+  return `${name} serves ${source.name} on ${nodes}, from revision ${beginnings?.at(-1)?.revision}. Clients keep their endpoints and files. The data from before is set aside on the hosts.${sayHostsLeftOut(rollout)}`;
 }

@@ -147,7 +147,7 @@ export const awaitQuorum = onAllHosts('none', {
 export const noteServing = onAllHosts('none', {
   title: 'Note that the generation serves',
   run: ({ parts, cluster, away, emptied }) =>
-    parts.seeds.planted(cluster.clusterId, { isEverywhere: away.length === 0 && emptied === undefined }),
+    parts.seeds.planted(cluster.clusterId, { isEverywhere: away.length + emptied.length === 0 }),
 });
 
 export const testWrite = onAllHosts('touchesData', {

@@ -2,7 +2,6 @@
 import type { ClaimPlace, ClaimRequest, RunnerContext, Step, Work } from '../../changes/change.ts';
 import type { FleetContext } from '../../changes/fleet-change.ts';
 import type { StepName } from '../../operations/operations.ts';
-import type { Advice } from '../../status/advice.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../store/records.ts';
 import type { ApplyContext } from '../apply/context.ts';
 import { HostApply, stepName } from '../apply/host-apply.ts';
@@ -22,12 +21,12 @@ export type ClusterStep = Step<ProvisioningParts>;
 
 /** What the steps of one change share about its hosts. */
 export interface Rollout extends ClusterWork {
-  /** The hosts that are worked on. Invariant: with `away` and the emptied ones, one for each member. */
+  /** The hosts that are worked on. Invariant: with `away` and `emptied`, one for each member. */
   hosts: readonly HostApply[];
   /** Hosts that do not answer, and are left for later. */
   away: readonly HostApply[];
-  /** What to do about the hosts that are left out because they have lost their nodes. */
-  emptied?: Advice;
+  /** Hosts that are left out because they have lost their nodes. */
+  emptied: readonly HostApply[];
   /** Those of `hosts` whose nodes stay stopped. */
   stopped: readonly HostApply[];
   /** Those of `hosts` whose nodes were not seen to load their new certificates. */
@@ -51,7 +50,17 @@ export async function openRollout(work: ClusterWork, target: Target = {}): Promi
   const { cluster = work.cluster, members = parts.store.listMembers(cluster.clusterId) } = target;
   const wishes = await wishesOf(parts, cluster, members);
   const hosts = wishes.map((wish) => new HostApply(parts, wish, { run, log, fence: claim.fence }));
-  const rollout = { ...work, cluster, hosts, away: [], stopped: [], behind: [], isRecorded: false, changes: 0 };
+  const rollout = {
+    ...work,
+    cluster,
+    hosts,
+    away: [],
+    emptied: [],
+    stopped: [],
+    behind: [],
+    isRecorded: false,
+    changes: 0,
+  };
   rollouts.set(work, rollout);
   return rollout;
 }

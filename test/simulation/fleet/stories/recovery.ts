@@ -102,3 +102,52 @@ describe('a recovered node that is lost too', () => {
     },
   );
 });
+
+describe('an interrupted recovery on emptied hosts', () => {
+  async function interrupt(ann: Desk, stage: Stage, step: string): Promise<void> {
+    await stage.put(3, 'k');
+    stage.empty(1, 2);
+    await ann.reopen();
+    await ann.killedAt(step, ann.recover());
+  }
+
+  story('is continued, although they have no files yet', async (ann, stage) => {
+    await interrupt(ann, stage, 'Begin the generation');
+    await ann.done(ann.recover());
+    expect((await ann.whole()).generationNumber).toBe(2);
+    expect(await stage.get(1, 'k')).toBe('new');
+  });
+
+  for (const [loss, kind] of [
+    ['empty', 'replaceNode'],
+    ['powerOff', 'applyPlan'],
+  ] as const)
+    story(`is continued without a node that is lost before any client writes: ${loss}`, async (ann, stage) => {
+      await interrupt(ann, stage, 'Verify');
+      stage[loss](1);
+      await ann.reopen();
+      expect(await ann.done(ann.recover())).toMatchObject({ remedies: [{ kind }] });
+      expect(stage.nodes.running().map(({ generation }) => generation)).toEqual([2, 2]);
+      expect(await stage.get(2, 'k')).toBe('new');
+    });
+
+  story('begins anew with its own writes if most of them are emptied again', async (ann, stage) => {
+    await interrupt(ann, stage, 'Verify');
+    await stage.put(3, 'k', 'later');
+    stage.empty(1, 2);
+    await ann.reopen();
+    await ann.done(ann.recover());
+    expect(await stage.get(1, 'k')).toBe('later');
+  });
+});
+
+story('a creation that has installed nothing is not recovered', async (ann) => {
+  await ann.done(ann.destroy());
+  const hostIds = [1, 2, 3].map((host) => ann.hostId(host));
+  await ann.killedAt('Connect', ann.calls.clusters.create({ name: 'main', hostIds, peerPort: null, clientPort: null }));
+  ann.clusterId = (await ann.calls.fleet.get()).clusters[0]?.clusterId ?? '';
+  expect(await ann.failure(ann.recover({ acceptLoss: true }))).toMatchObject({
+    remedies: [{ kind: 'applyPlan' }, { kind: 'destroyCluster' }],
+  });
+  await ann.done(ann.apply());
+});

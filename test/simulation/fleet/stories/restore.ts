@@ -56,7 +56,9 @@ describe('a restore in place', () => {
     stage.empty(1, 2);
     stage.powerOff(3);
     await ann.reopen();
-    expect(await ann.failure(ann.restore(backup))).toMatchObject({ remedies: [{ kind: 'recoverCluster' }] });
+    expect(await ann.failure(ann.restore(backup))).toMatchObject({
+      remedies: [{ kind: 'recoverCluster' }, { kind: 'checkHosts', hosts: ['host-3'] }],
+    });
     stage.powerOn(3);
     await ann.reopen();
     await ann.done(ann.recover());
