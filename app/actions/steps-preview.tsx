@@ -1,11 +1,19 @@
+import type { Failure } from '../../electron/contract/model.ts';
 import type { StepsOrder } from '../../electron/contract/planned-steps.ts';
 import { calls } from '../state/calls.ts';
+import { failureOf } from '../state/failure.ts';
 import type { Previewing } from './change-dialog.tsx';
 import { InOrder } from './in-order.tsx';
 
 /** For a change that has only its steps to show. A half typed order shows none, and running it says what is wrong. */
-export const stepsPreview: Previewing<StepsOrder, { runs: string[] }> = {
-  ask: (order, options) => calls.plans.steps.call(order, options).catch(() => ({ runs: [] })),
+export const stepsPreview: Previewing<StepsOrder, { runs: string[]; failure?: Failure }> = {
+  ask: (order, options) =>
+    calls.plans.steps.call(order, options).catch((error: unknown) => ({ runs: [], failure: failureOf(error) })),
   follows: 'typing',
-  render: ({ runs }) => <InOrder runs={runs} />,
+  render: ({ runs, failure }) =>
+    failure === undefined || failure.kind === 'badInput' ? (
+      <InOrder runs={runs} />
+    ) : (
+      <p className="text-dim">The steps are unknown: {failure.message}</p>
+    ),
 };

@@ -75,3 +75,11 @@ it('says that writes stop when it takes a running generation back', () => {
   expect(shown).toMatchObject({ refusals: [], after: { writable: true }, consent: { outage: true } });
   expect(shown.expectedUnavailabilityMs).toBeGreaterThan(0);
 });
+
+it('names the settings that are given up', () => {
+  const example = observedExample({ voters: 3 });
+  const lastApplied = { ...example.cluster, settings: {} };
+  const cluster = { ...example.cluster, electionTimeoutMs: 777, lastApplied };
+  const { warnings } = consequenceOf({ ...example, cluster }, { kind: 'abandon', clusterId: cluster.clusterId });
+  expect(warnings).toEqual([expect.stringMatching(/Given up: .*777/)]);
+});

@@ -2,6 +2,7 @@
  * Giving up what did not finish. Mostly only the wanted state changes, so this works whatever the hosts are in. The next
  * plan shows what that means for them, and an apply does it. A restore or recovery is taken back on the hosts at once.
  */
+import { notAppliedOf } from '../../contract/settings.ts';
 import { remediesOf } from '../status/advice.ts';
 import { type ClusterStatus, isServing } from '../status/cluster-status.ts';
 import { connectivityNow } from '../status/connectivity.ts';
@@ -98,7 +99,7 @@ function consequence(status: ClusterStatus): Draft {
     refusals.push('Only a quorum knows whether the new node votes already.', ...nextStepsOf(status));
   else if (keysStay !== null) refusals.push(keysStay, ...unfinishedKeys(status));
   const after = connectivityNow(status);
-  const undo = 'Nothing happens on the hosts until the plan is applied.';
+  const undo = 'Make the change again. Nothing happens on the hosts until the plan is applied.';
   return { refusals, warnings: effectsOf(status), runs: [], after, interruptionMs: 0, quorumBackMs: null, undo };
 }
 
@@ -111,7 +112,11 @@ function effectsOf(status: ClusterStatus): string[] {
     ...members
       .filter(({ moving }) => moving)
       .map(({ name }) => `The data of ${name} are to stay where they are whole.`),
-    ...(cluster.lastApplied ? ['Timeouts and settings go back to those that were last applied.'] : []),
+    ...(cluster.lastApplied
+      ? [
+          `Timeouts and settings go back to those that were last applied. Given up: ${notAppliedOf(cluster).join(', ')}.`,
+        ]
+      : []),
     ...(keys?.replacement ? [KEYS_STAY] : []),
   ];
   return effects.length > 0 ? effects : ['Nothing can be taken back: what is left makes all hosts alike.'];

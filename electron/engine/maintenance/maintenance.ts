@@ -33,7 +33,7 @@ export const enterMaintenance: FleetChange<Order & { readonly forMs: number }, F
     const row = { hostId, host, step: 'Enter maintenance' };
     const enter: FleetStep<MaintenanceParts> = {
       title: row.step,
-      says: `${host}: take the maintenance lock of its clusters for ${formatDuration(forMs)}, and hand leadership over`,
+      says: `${host}: take the maintenance lock of its clusters for ${formatDuration(forMs)}, and hand leadership over where its node leads`,
       rows: [row],
       async run({ parts, run }) {
         await run.step(row, async (report) => {

@@ -99,7 +99,7 @@ function DeleteDialog(props: { cluster: ClusterView; generations: number[]; onCl
       description="The present data stays, and the cluster keeps running. You cannot go back afterwards."
       verb="Delete"
       look="dangerSolid"
-      confirm={{ name, that: 'it is deleted' }}
+      confirm={{ name, that: 'its set-aside data is deleted' }}
       asksWhy
       order={{ kind: 'deleteSetAside' as const, clusterId, generations }}
       preview={stepsPreview}

@@ -3,6 +3,7 @@ import type { ClusterKeysView } from '../../../contract/certificates.ts';
 import type { KeyChanges, RestoreConsent, RestoreInPlace } from '../../../contract/restore.ts';
 import { refuseBeside } from '../../changes/conflicts.ts';
 import { follow } from '../../changes/follow.ts';
+import { stoppedOnPurpose } from '../../changes/stopped-nodes.ts';
 import type { Advice } from '../../status/advice.ts';
 import {
   sayUnfinishedReseed,
@@ -34,6 +35,8 @@ export interface RestoreFacts {
   readonly hosts: readonly Pick<StoredHost, 'hostId' | 'name'>[];
   /** Names of the hosts that do not answer. */
   readonly away: readonly string[];
+  /** Names of the nodes that were stopped on purpose. */
+  readonly stopped: readonly string[];
   /** One of its certificates has expired. */
   readonly isExpired: boolean;
   readonly certificates?: ClusterKeysView | null;
@@ -98,10 +101,12 @@ async function circumstancesOf({ store, hosts, dates, clock, port }: ClusterCont
   const ends = await Promise.allSettled(members.map(({ hostId }) => port.connect({ hostId, asRoot: false }, signal)));
   const away = members.filter((_, at) => ends[at]?.status === 'rejected').map(({ hostId }) => hosts.get(hostId).name);
   const isExpired = (dates.expireAtUnixMs(cluster.clusterId) ?? Number.POSITIVE_INFINITY) < clock();
+  const stopped = stoppedOnPurpose(store, cluster.clusterId);
   return {
     members,
     hosts: members.map(({ hostId }) => hosts.get(hostId)),
     away,
+    stopped: members.filter(({ nodeId }) => stopped.has(nodeId)).map(({ name }) => name),
     isExpired,
     certificates: dates.keysState(cluster.clusterId),
   };

@@ -51,7 +51,7 @@ function sayAuth({ now, after }: RestoreFacts['auth']): string[] {
     : [];
 }
 
-export function warningsOf({ cluster, source, auth, away, releaseVersion }: RestoreFacts): Advice[] {
+export function warningsOf({ cluster, source, auth, away, stopped, releaseVersion }: RestoreFacts): Advice[] {
   const unmanaged = (cluster.unmanaged ?? []).map(({ name }) => name);
   return [
     ...source.warnings,
@@ -60,6 +60,7 @@ export function warningsOf({ cluster, source, auth, away, releaseVersion }: Rest
       (host) =>
         `${host} does not answer. Its node gets the data when you apply the plan. Until it meets another node, it may answer serializable reads from the old data.`,
     ),
+    ...stopped.map((node) => `${node} was stopped on purpose, and is started too.`),
     ...(unmanaged.length === 0 ? [] : [`Members that an etcd client has added are removed: ${listed(unmanaged)}.`]),
     ...(cluster.releaseVersion === releaseVersion
       ? []

@@ -29,6 +29,7 @@ const facts: RestoreFacts = {
   members,
   hosts: [1, 2, 3].map((slot) => ({ hostId: `h-${slot}`, name: `db${slot}` })),
   away: [],
+  stopped: [],
   isExpired: false,
   source,
   keys: { added: 3, changed: 2, removed: 1, unchanged: 40 },

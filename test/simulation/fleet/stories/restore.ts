@@ -5,7 +5,7 @@ import { PutRequest } from '../../../../cluster-node/contract/etcd/rpc.ts';
 import { until } from '../../../fixtures/until.ts';
 import type { Desk } from './desk.ts';
 import type { Stage } from './stage.ts';
-import { expectNothingToApply, story } from './story.ts';
+import { expectNothingToApply, saying, story } from './story.ts';
 
 const before = { kind: 'setAside', generation: null } as const;
 
@@ -101,6 +101,13 @@ describe('a restore in place', () => {
     await ann.killedAt('Begin the generation', ann.restore(backup));
     await ann.done(ann.restore(backup));
     await expectServed(stage, 'old');
+  });
+
+  story('warns that it starts a node that was stopped on purpose', async (ann, stage) => {
+    const { backup } = await backUp(ann, stage);
+    await ann.done(ann.act('nodeStop', 2));
+    const { warnings } = await ann.calls.restores.preview({ clusterId: ann.clusterId, source: backup });
+    expect(warnings).toEqual([saying('node-2 was stopped on purpose')]);
   });
 
   story('lets no node start on the data that it has superseded, and refuses other commands', async (ann, stage) => {
