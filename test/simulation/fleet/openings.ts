@@ -138,7 +138,7 @@ const lostConsole: Opening = {
   async play({ operator, play }) {
     await operator.loseComputer();
     await operator.give(order.adopt);
-    await play({ ...order.rotate({ authority: true }), hasEnded: order.waitsForClients }, KILLS);
+    await play(order.rotate({ authority: true }), KILLS);
     await play(order.rotate({ finish: true }), KILLS);
   },
 };

@@ -90,7 +90,7 @@ export const restart: Order = {
 };
 
 /** Two CAs are trusted until the operator finishes the replacement. */
-export const waitsForClients: NonNullable<Order['hasEnded']> = (now) =>
+const waitsForClients: NonNullable<Order['hasEnded']> = (now) =>
   now?.unfinished.length === 1 && now.quorum.working === now.quorum.voters;
 
 export function rotate(order: Partial<RotateOrder>): Order {
@@ -98,7 +98,10 @@ export function rotate(order: Partial<RotateOrder>): Order {
     title: `rotate certificates ${Object.keys(order).join(', ')}`.trim(),
     renewsClients: true,
     keepsWriting: true,
-    ...(order.hold && { hasEnded: waitsForClients }),
+    hasEnded(now, before) {
+      const holds = order.hold || (order.authority && before?.keys?.authorityKey === 'missing');
+      return (holds ? waitsForClients : differsBy({}))(now, before);
+    },
     preview: atCluster(({ calls, cluster, clusterId }) => {
       const consent = consentToRestarts(cluster);
       const request = { clusterId, authority: false, hold: false, confirmName: CLUSTER, why, consent, ...order };
