@@ -258,6 +258,6 @@ export function endpointOf(member: NodeAddresses & { clientPort: number }): stri
 }
 
 export function sharesPort(one: StoredMember, other: StoredMember): boolean {
-  const ports = [one.peerPort, one.clientPort];
-  return one.hostId === other.hostId && (ports.includes(other.peerPort) || ports.includes(other.clientPort));
+  const ports = new Set([one.peerPort, one.clientPort]);
+  return one.hostId === other.hostId && (ports.has(other.peerPort) || ports.has(other.clientPort));
 }

@@ -82,7 +82,7 @@ export async function newcomerWish(work: ClusterWork, member: StoredMember): Pro
   const founders = cluster.founders.length > 0 ? cluster.founders : others.map(loggedOf);
   const [wish] = await wishesOf(work.parts, { ...cluster, founders }, [member]);
   if (wish === undefined) throw new Error('one member gives one wish');
-  return { ...wish, isNewcomer: true };
+  return { ...wish, isNewcomer: true, staysStopped: false };
 }
 
 function portsFor(present: StoredMember, change: Coming): Pick<StoredMember, 'peerPort' | 'clientPort'> {

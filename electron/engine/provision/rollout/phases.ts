@@ -174,13 +174,14 @@ export const recordOtherMembers = onAllHosts('changesHost', {
   },
 });
 
-export function startedMembers({ hosts, stopped }: Rollout): StoredMember[] {
-  return hosts.filter((one) => !stopped.includes(one)).map((one) => one.wish.member);
+export function startedMembers({ hosts }: Rollout): StoredMember[] {
+  return hosts.filter((one) => !one.wish.staysStopped).map((one) => one.wish.member);
 }
 
 /** False if the nodes that were stopped on purpose leave no majority. Nodes on hosts that do not answer may still vote. */
 export function shouldServe(rollout: Rollout): boolean {
-  return rollout.away.length > 0 || isMajority(startedMembers(rollout).length, rollout.hosts.length);
+  const started = startedMembers(rollout).length;
+  return rollout.away.length > 0 || isMajority(started, started + rollout.stopped.length);
 }
 
 function isPartial({ away, stopped }: Rollout): boolean {

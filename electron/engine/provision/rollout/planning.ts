@@ -14,7 +14,7 @@ import { dutiesOf } from '../../certificates/duty-secrets.ts';
 import { FailureError, type FailureFacts, failureOf } from '../../failures/failure.ts';
 import { wayWithout } from '../../hosts/host-in-use.ts';
 import { type Advice, failureAsAdvice, joined, objections, remediesOf, textOf } from '../../status/advice.ts';
-import { isServing } from '../../status/cluster-status.ts';
+import { type ClusterStatus, isServing } from '../../status/cluster-status.ts';
 import { unfinishedGeneration } from '../../status/unfinished-order.ts';
 import { emptySite } from '../../status/leader-site.ts';
 import { plannedSurvival, risksIn } from '../../status/survival.ts';
@@ -135,7 +135,7 @@ export function withVersions(parts: ClusterContext, cluster: StoredCluster): Sto
 
 /** The wanted state of each host, with existing keys. */
 export async function wishesOf(
-  { hosts, store, keysOf, seeds }: ClusterContext,
+  { hosts, store, keysOf, seeds, nodes }: ClusterContext,
   cluster: StoredCluster,
   members: readonly StoredMember[],
 ): Promise<HostWish[]> {
@@ -154,7 +154,15 @@ export async function wishesOf(
       duties: duties === null ? undefined : dutiesText(duties),
       // Nodes that were added later get the data from the others.
       seed: member.joined ? null : seeds.of(cluster),
+      staysStopped: member.joined !== null && isOutside(nodes.status(cluster.clusterId), member),
     })),
+  );
+}
+
+/** Such a node would fail its clients. The change that adds it starts it, once the cluster has taken it in. */
+function isOutside(status: ClusterStatus, { nodeId }: StoredMember): boolean {
+  return (
+    isServing(status) === true && status.members.some((one) => one.nodeId === nodeId && one.standing === 'outside')
   );
 }
 

@@ -80,6 +80,16 @@ describe('the members of a cluster', () => {
     expect(await stage.get(2, 'k')).toBe('new');
   });
 
+  story('are applied without starting a node that an interrupted replacement has not taken in', async (ann, stage) => {
+    const change = { ...add(ann, 2), kind: 'replace', nodeId: (await ann.nodeOn(2)).nodeId } as const;
+    await ann.killedAt('Configuration', ann.changeMembers(change, 'node-2'));
+    await ann.done(ann.apply((await ann.plan()).hash));
+    expect(stage.nodes.running()).toHaveLength(2);
+    expect(printed(await ann.view())).toContain('synod cluster replace-node main node-2');
+    await ann.done(ann.changeMembers(change, 'node-2'));
+    expect((await ann.whole()).quorum.voters).toBe(3);
+  });
+
   story('move to another folder and back, and leave nothing there', async (ann, stage) => {
     const move = { kind: 'move', clusterId: ann.clusterId, nodeId: (await ann.nodeOn(1)).nodeId } as const;
     for (const dataFolder of ['/srv', null]) {
