@@ -209,8 +209,10 @@ export function adviceWhileUnreported(status: ClusterStatus, member: MemberStatu
   const names = namesOf(status, member);
   const showHost: Remedy = { kind: 'showHost', ...names };
   const failure = status.hosts.get(member.hostId)?.failure;
+  // A host's failure knows no cluster.
+  const named = (remedy: Remedy) => (remedy.kind === 'applyPlan' ? { ...remedy, cluster: names.cluster } : remedy);
   if (failure && (isObstacle(failure) || LOGIN_FAILURES.has(failure.kind)))
-    return advice(failure.nextStep, ...(failure.remedies ?? []), showHost);
+    return advice(failure.nextStep, ...(failure.remedies ?? []).map(named), showHost);
   if (!status.vouchedFor.includes(member.memberSlot) && failure?.kind !== 'refused') return null;
   return advice(`${names.host} is on. Check its SSH server, and the way to it from this console.`, showHost);
 }
