@@ -4,6 +4,7 @@ import { wayToRenew } from '../../../contract/certificates.ts';
 import type { RecoveredNode } from '../../../contract/recovery.ts';
 import { type Advice, advice, joined } from '../../status/advice.ts';
 import { isServing } from '../../status/cluster-status.ts';
+import { unfinishedReseed } from '../../status/unfinished-order.ts';
 import { generationOf, sharesPort } from '../../store/records.ts';
 import { parseGenerationId } from '../../../../cluster-node/contract/generation.ts';
 import { differ, sayUnused } from '../plan/one-side.ts';
@@ -39,6 +40,7 @@ export function verdictOf(facts: RecoveryFacts): Verdict {
     ? unreadMembers(facts).length > 0
     : generation < generationOf(cluster) || plan.upTo === 0 || hasOnlyItsSeed(facts) || rivalSince(facts) !== null;
   const warnings = [
+    ...restoreWarnings(facts),
     ...lossWarnings(facts, losesAll),
     ...formerWarnings(facts, nodes),
     ...otherWarnings(facts, survivors),
@@ -169,6 +171,13 @@ function hasExpired({ expired }: RecoveryFacts, survivors: readonly RecoveredNod
 function renewal({ cluster: { name }, status }: RecoveryFacts, when: 'first' | 'afterwards'): Advice {
   const text = `Certificates of ${name} have expired, so the recovered nodes would serve nobody. Renew them ${when}, which needs no majority.`;
   return advice(text, wayToRenew(name, status.keys));
+}
+
+function restoreWarnings({ cluster, generation }: RecoveryFacts): Advice[] {
+  const { kind, stage } = unfinishedReseed(cluster) ?? {};
+  if (kind === 'recover' || stage !== 'begun' || generation < generationOf(cluster)) return [];
+  const text = `This goes on with the data of the interrupted restore. What the disks have from before it is set aside, and you can go back to it afterwards.`;
+  return [advice(text, { kind: 'showSetAside', cluster: cluster.name })];
 }
 
 function lossWarnings(facts: RecoveryFacts, losesAll: boolean): Advice[] {

@@ -1,5 +1,6 @@
 /** Scripts that list and delete the data of earlier generations in a data folder. */
 import { SET_ASIDE_PREFIX } from '../../../../cluster-node/contract/host-layout.ts';
+import { SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
 import { noOutput, type ReadingScript, type Script } from '../../port/script.ts';
 import { shellQuote } from '../../ssh/basics/shell-command.ts';
 import { fenceLines, type LockFence } from '../apply/lock-fence.ts';
@@ -16,13 +17,18 @@ export interface ListedCopy {
 const OWN = 'own-';
 const LISTED = new RegExp(`^(\\d+)\\t(${SET_ASIDE_PREFIX}|${OWN})([1-9]\\d{0,5})$`, 'gm');
 
-/** `config`: also lists the data folder itself, with the generation of this configuration file. */
+/**
+ * A host that was empty has set only its fence aside, which is no copy. `config`: also lists the data folder itself, with
+ * the generation of this configuration file.
+ */
 export const listSetAside: ReadingScript<{ dataDir: string; config: string | null }, ListedCopy[]> = {
   name: 'listSetAside',
   effect: 'reads',
   limits: { timeoutMs: 30_000 },
   shell: ({ dataDir, config }) => `cd ${shellQuote(dataDir)} 2>/dev/null || exit 0
-du -sk -- ${SET_ASIDE_PREFIX}* 2>/dev/null || true
+for aside in ${SET_ASIDE_PREFIX}*; do
+  [ "$(ls -A -- "$aside" 2>/dev/null)" = ${SUPERSEDED_FILE} ] || du -sk -- "$aside" 2>/dev/null || true
+done
 ${config === null ? '' : listOwn(config)}
 `,
   read: (stdout) =>

@@ -94,6 +94,7 @@ async function putBack({ files, pause }: ScriptRun, part: string, dataDir: strin
 
 export const list = simulated(listSetAside, ({ files }, { dataDir, config }) => {
   const copies = files.list(dataDir).flatMap((name) => {
+    if (files.list(`${dataDir}/${name}`).join() === SUPERSEDED_FILE) return [];
     const [, number] = new RegExp(`^${SET_ASIDE_PREFIX}([1-9]\\d*)$`).exec(name) ?? [];
     return number ? [{ generation: Number(number), isOwn: false, bytes: files.bytes(`${dataDir}/${name}`) }] : [];
   });

@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { birthOf, dataDirOn, setAsideIn } from '../../../../cluster-node/contract/host-layout.ts';
 import { listBackups, readBackupFile } from '../../../../electron/engine/backup/place-scripts.ts';
 import { runCommand } from '../../../../electron/engine/maintenance/reboot-scripts.ts';
+import { SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
 import { answer, hasFolder } from '../../../../electron/engine/port/probes.ts';
 import { sshSession } from '../../../../electron/engine/port/ssh-transport.ts';
 import type { HostSession } from '../../../../electron/engine/port/transport.ts';
@@ -213,6 +214,7 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       }
       await begin();
       expect(await run(fenceData, { ...at, onlyBelow: 2 })).toBe(false);
+      await write(stage, { [`${setAsideIn(dataDir, 7)}/${SUPERSEDED_FILE}`]: generationId });
       expect(await run(listSetAside, { dataDir, config })).toMatchObject([{ generation: 1 }, { generation: 2 }]);
       await run(listDataFolders, { dataDir, withSetAside: true });
       await run(removeSetAside, { dataDir, fence });

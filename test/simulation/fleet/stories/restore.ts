@@ -110,6 +110,20 @@ describe('a restore in place', () => {
     expect(warnings).toEqual([saying('node-2 was stopped on purpose')]);
   });
 
+  story('can be undone from the one disk that is left, after a recovery has finished it', async (ann, stage) => {
+    const { clusterId, calls } = ann;
+    await ann.killedAt('Begin the generation', ann.restore((await backUp(ann, stage)).backup));
+    stage.empty(1, 2);
+    await ann.reopen();
+    expect((await calls.recoveries.preview({ clusterId })).warnings).toContainEqual(saying('the interrupted restore'));
+    await ann.done(ann.recover());
+    await expectServed(stage, 'old');
+    const { warnings } = await calls.restores.preview({ clusterId, source: before });
+    expect(warnings).toEqual([saying('Only 1 of its 3 nodes can be read')]);
+    await ann.done(ann.restore(before));
+    await expectServed(stage, 'new');
+  });
+
   story('lets no node start on the data that it has superseded, and refuses other commands', async (ann, stage) => {
     const { backup, lease } = await backUp(ann, stage);
     const { nodeId } = await ann.nodeOn(1);
