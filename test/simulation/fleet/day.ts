@@ -211,9 +211,10 @@ export class Day {
       if (found?.unfinished.length === 0 && (await this.#world.isServing())) return;
       const remedies = [...operator.advice, ...(found === null ? [] : remediesIn(found))];
       const advised = found === null ? [order.adopt] : this.#ordersFor(remedies, seat);
-      const timesOf = ({ title }: Order) => tried.filter((one) => one === title).length;
+      const keyOf = ({ title }: Order) => `${operator.name}: ${title}`;
+      const timesOf = (given: Order) => tried.filter((one) => one === keyOf(given)).length;
       const [next] = advised.toSorted((one, other) => timesOf(one) - timesOf(other));
-      if (next !== undefined) tried.push(next.title);
+      if (next !== undefined) tried.push(keyOf(next));
       if (next !== undefined) await operator.give(next);
       // What one console has begun, another may be unable to finish.
       if (rounds % 4 === 3) operator = this.#operators.find((one) => one !== operator) ?? operator;
