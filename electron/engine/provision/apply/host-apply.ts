@@ -3,6 +3,7 @@
  * both to install and to remove a node. If the connection breaks, reconnects and plans the remaining steps again.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import type { ServiceState } from '../../../../cluster-node/contract/sample.ts';
 import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
@@ -19,7 +20,7 @@ import { asNextStep, seeLog } from '../../status/advice.ts';
 import { counted } from '../../status/wording.ts';
 import type { NodeKeyFiles } from '../plan/desired.ts';
 import { isAlone, residueIn } from '../plan/gone.ts';
-import { type HostStep, targetOfStep } from '../plan/host-plan.ts';
+import { type HostStep, SEEN_AS_NEWER_SECONDS, targetOfStep } from '../plan/host-plan.ts';
 import { shownPath } from '../plan/obstacles.ts';
 import { absentPhases, type Phase, presentPhases } from '../plan/resources.ts';
 import { undoOf } from '../plan/undo.ts';
@@ -161,6 +162,10 @@ export class HostApply {
   /** Executes all steps except the start. Throws FailureError. Completed steps are kept. */
   async put(): Promise<void> {
     this.#before = this.looked;
+    // If this run is interrupted, the next one must see that the node still has to be restarted.
+    const { ageSeconds = Number.POSITIVE_INFINITY } = this.looked.observed.services.get(this.#wish.member.nodeId) ?? {};
+    const waitMs = (SEEN_AS_NEWER_SECONDS - Math.max(0, ageSeconds)) * 1000;
+    if (this.mustRestart && waitMs > 0) await sleep(waitMs, undefined, { signal: this.#run.signal });
     for (const phase of presentPhases) if (this.#hasPhase(phase)) await this.#phase(phase);
   }
 

@@ -268,6 +268,9 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
     const startedAtUnixSeconds = Date.now() / 1000 - process.uptime();
     expect(service()).toMatchObject({ isRunning: true, hasProcess: true });
     expect(Math.abs((service()?.startedAtUnixSeconds ?? 0) - startedAtUnixSeconds)).toBeLessThan(2);
+    const { ageSeconds = Number.NaN } = service() ?? {};
+    expect(ageSeconds).toBeGreaterThan(0);
+    expect(ageSeconds).toBeLessThan(process.uptime() + 2);
     const others = [
       { ...own, bootId: 'another-boot' },
       { ...own, startTime: `${own.startTime}0` },

@@ -108,13 +108,13 @@ shipped() { # path, known identity, known digest
   if [ "$identity" = "$2" ]; then digest=$3; else digest=$(digest_of "$1"); fi
   printf 'd\\t%s\\t%s\\ni\\t%s\\t%s\\n' "$1" "$digest" "$1" "$identity"
 }
-started() { # pid: sets since when it runs, seconds since 1970
+started() { # pid: sets since when it runs, in seconds since 1970, and after a tab for how many
   since=
   case "$1" in ''|0) return ;; esac
   read -r up _ < /proc/uptime
   ticks=$(sed 's/.*) //' "/proc/$1/stat" 2>/dev/null | cut -d ' ' -f 20)
   [ -z "$ticks" ] || since=$(awk -v now="$(date +%s.%N)" -v up="$up" -v ticks="$ticks" -v hertz="$(getconf CLK_TCK)" \
-    'BEGIN {printf "%.2f", now - up + ticks / hertz}')
+    'BEGIN {printf "%.2f\\t%.2f", now - up + ticks / hertz, up - ticks / hertz}')
 }
 ${withThose(emptied, `find "$@" -maxdepth 1 -exec stat -c '${ENTRY}' {} +`)}
 ${withThose(place.roots, `find "$@" -maxdepth 3 \\( ${ODD} \\) -printf '${ODD_ENTRY}' -prune -o \\( -type l -printf '${LINK}' -o -true \\) -exec stat -c '${ENTRY}' {} +`)}

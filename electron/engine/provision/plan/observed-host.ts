@@ -26,6 +26,8 @@ export interface ObservedService {
   readonly needsReload: boolean;
   /** When its process started, in seconds since 1970. null: unknown, or not running. */
   readonly startedAtUnixSeconds: number | null;
+  /** How long ago that was. */
+  readonly ageSeconds?: number;
 }
 
 export interface ObservedHost {
@@ -68,7 +70,7 @@ export function parseObserved(stdout: string, login: string): ObservedHost {
     filled: new Set(of('n').map(([, path = '']) => path)),
     users: new Map(of('u').map(([, name = '', comment = '', shell = '']) => [name, { comment, shell }])),
     services: new Map(
-      of('s').map(([, nodeId = '', active = '', reload = '', startedAtUnixSeconds = '']) => [
+      of('s').map(([, nodeId = '', active = '', reload = '', startedAtUnixSeconds = '', age]) => [
         nodeId,
         // A unit that is starting or waiting for a restart must not be started again.
         {
@@ -77,6 +79,7 @@ export function parseObserved(stdout: string, login: string): ObservedHost {
           hasFailed: active === 'failed',
           needsReload: reload === 'yes',
           startedAtUnixSeconds: startedAtUnixSeconds === '' ? null : Number(startedAtUnixSeconds),
+          ...(age && { ageSeconds: Number(age) }),
         },
       ]),
     ),

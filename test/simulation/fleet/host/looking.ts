@@ -88,6 +88,7 @@ function servicesOf(host: SimulatedHost, { place, nodeId, resources }: ObserveRe
     ...service(state === 'running' || state === 'restarting'),
     hasFailed: state === 'failed' && (isRemoval || place.name === 'system'),
     startedAtUnixSeconds: startedAtUnixMs === null ? null : startedAtUnixMs / 1000,
+    ...(startedAtUnixMs !== null && { ageSeconds: (Date.now() - startedAtUnixMs) / 1000 }),
   };
   const timers = resources.flatMap(unitsOf);
   return new Map([[nodeId, node], ...timers.map((name) => [name, service(host.activeTimers.has(name))] as const)]);

@@ -36,6 +36,14 @@ describe('a host with a new address', () => {
     expect(shared).toMatchObject({ behind: null, record: { title: saying('Move host-3') } });
   });
 
+  story('restarts a node whose files an interrupted change has replaced just after its start', async (ann, stage) => {
+    const { nodeId } = await ann.nodeOn(3);
+    await stage.host(3).services.restart(nodeId);
+    await ann.killedAt('Start node', move(ann, 3));
+    await ann.done(ann.apply());
+    expect(await serving(ann, stage)).toContain(addressOf(3));
+  });
+
   story('goes on where the engine was killed, and takes a node along that was down', async (ann, stage) => {
     await ann.done(ann.act('nodeStop', 2));
     await stage.underLoad(async () => {
