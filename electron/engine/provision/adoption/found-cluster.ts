@@ -8,7 +8,7 @@ import { fingerprintOf } from '../../certificates/validity.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { type Advice } from '../../status/advice.ts';
 import { type ClusterRecord, type SignedRecord, verifyRecord } from '../record/cluster-record.ts';
-import { orElse, wayToNewAuthority } from '../record/judge.ts';
+import { isSuperseded, orElse, wayToNewAuthority } from '../record/judge.ts';
 import type { FoundNode, FoundOnHost } from './found-on-host.ts';
 
 /** The cluster that the hosts know. Throws FailureError `noRecord`, `whichCluster`. */
@@ -128,8 +128,8 @@ export interface NewestRecord {
 }
 
 /**
- * The record with the highest number. If several have that number, the most frequent one. Throws FailureError
- * `recordNotOurs`.
+ * The record with the highest number that is not superseded. If several have that number, the most frequent one. Throws
+ * FailureError `recordNotOurs`.
  */
 export function newestRecord(
   found: readonly FoundOnHost[],
@@ -150,7 +150,10 @@ export function newestRecord(
     }
   }
   const votes = (one: SignedRecord) => valid.filter(({ signed }) => signed.digest === one.digest).length;
-  const [best] = valid.toSorted(
+  const current = valid.filter(
+    ({ signed }) => !valid.some((other) => isSuperseded(signed, other.signed.record.cluster)),
+  );
+  const [best] = current.toSorted(
     (a, b) => b.signed.record.sequence - a.signed.record.sequence || votes(b.signed) - votes(a.signed),
   );
   if (best === undefined)
@@ -165,7 +168,7 @@ export function newestRecord(
     .map(({ host, signed: { record } }) =>
       record.sequence === sequence
         ? `The record on ${host} has the same number ${sequence} but different content: two consoles wrote at once.`
-        : `The record on ${host} is older (number ${record.sequence}, the newest is ${sequence}).`,
+        : `The record on ${host} is ${record.sequence < sequence ? 'older' : 'of an earlier generation'} (number ${record.sequence}, the newest is ${sequence}).`,
     );
   const rivals = valid.flatMap(({ signed: { digest, record } }) =>
     record.sequence === sequence && digest !== best.signed.digest ? digest : [],

@@ -12,7 +12,7 @@ import { generationOf } from '../../store/records.ts';
 import type { ApplyContext } from '../apply/context.ts';
 import type { LockFence } from '../apply/lock-fence.ts';
 import { askHost, type MemberHost } from './ask-host.ts';
-import { digestOf, type RecordedOperation, recordOf, signRecord } from './cluster-record.ts';
+import { claimedSequence, digestOf, type RecordedOperation, recordOf, signRecord } from './cluster-record.ts';
 import { type Judging, refuseOthersRecords, type SeenOn } from './judge.ts';
 import { keepKnownRecord, knownRecord } from './known-records.ts';
 import { askedHostsOf, hostsOf, judgingOf, lookAtRecord, seenIn } from './look-at-record.ts';
@@ -96,7 +96,7 @@ export class Claim implements Lock {
         ({ member }) => typeof needs === 'string' || needs.nodeIds.includes(member.nodeId),
       );
       const { said, unreached } = await this.#lock.hosts.take(hosts);
-      refuseOthersRecords(said, await this.#judging());
+      await this.#takeOver(said);
       const lasting = new Set(hosts.filter(({ member }) => !member.isLeaving).map(({ host }) => host.name));
       const held = [...lasting].filter((name) => said.some(({ host }) => host === name)).length;
       if (typeof needs !== 'string' && unreached.length > 0) throw notLocked(unreached);
@@ -126,8 +126,15 @@ export class Claim implements Lock {
     const hosts = isHeld ? [] : this.#hosts().filter(({ member }) => member.nodeId === nodeId);
     const { said, unreached } = await this.#lock.hosts.take(hosts);
     if (unreached.length > 0) throw notLocked(unreached);
-    refuseOthersRecords(said, await this.#judging());
+    await this.#takeOver(said);
     await this.recordProgress();
+  }
+
+  /** Hosts take only a record with a higher number than theirs, even if theirs is superseded. */
+  async #takeOver(said: readonly SeenOn[]): Promise<void> {
+    refuseOthersRecords(said, await this.#judging());
+    const numbers = said.map(({ kept }) => claimedSequence(kept.recordText ?? '') ?? 0);
+    this.#leastSequence = Math.max(this.#leastSequence, ...numbers);
   }
 
   #noMajority(all: number, held: number, unreached: readonly string[]): FailureError {

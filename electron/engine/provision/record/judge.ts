@@ -3,7 +3,7 @@ import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import { fingerprintOf } from '../../certificates/validity.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { type Advice, advice, asNextStep } from '../../status/advice.ts';
-import type { StoredCluster } from '../../store/records.ts';
+import { generationOf, type StoredCluster } from '../../store/records.ts';
 import type { LockAndRecord } from './ask-host.ts';
 import { claimedAuthority, claimedSequence, digestOf, type SignedRecord, verifyRecord } from './cluster-record.ts';
 import type { KnownRecord } from './known-records.ts';
@@ -14,7 +14,7 @@ export interface SeenOn {
 }
 
 export interface Judging {
-  readonly cluster: Pick<StoredCluster, 'name' | 'clusterId' | 'place'>;
+  readonly cluster: Pick<StoredCluster, 'name' | 'clusterId' | 'place' | 'beginnings'>;
   /** null: this console has not written a record yet. */
   readonly known: KnownRecord | null;
   /** Certificates of the authority that this console has. */
@@ -38,9 +38,17 @@ export function refuseOthersRecords(seen: readonly SeenOn[], judging: Judging): 
     // This console's own record may be signed by an authority that it has abandoned since.
     if (digestOf(kept.recordText) === known?.digest) continue;
     const found = verified(host, kept.recordText, judging);
-    if (known?.rivals?.includes(found.digest)) continue;
+    if (known?.rivals?.includes(found.digest) || isSuperseded(found, judging.cluster)) continue;
     if (found.record.sequence >= (known?.sequence ?? 0)) throw behind(host, found, judging);
   }
+}
+
+/** True if a later generation has served. A console that has abandoned a recovery of its own may still have a higher number. */
+export function isSuperseded(
+  { record }: SignedRecord,
+  { beginnings = [] }: Pick<StoredCluster, 'beginnings'>,
+): boolean {
+  return beginnings.some(({ generation, hasServed }) => hasServed && generation > generationOf(record.cluster));
 }
 
 /** True for an older record. It will be replaced anyway, and a previous authority may have signed it. */

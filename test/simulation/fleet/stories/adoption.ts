@@ -2,7 +2,11 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
 import type { Operation } from '../../../../electron/contract/model.ts';
-import { verifyRecord } from '../../../../electron/engine/provision/record/cluster-record.ts';
+import {
+  type ClusterRecord,
+  signRecord,
+  verifyRecord,
+} from '../../../../electron/engine/provision/record/cluster-record.ts';
 import { LOCK_SECONDS } from '../../../../electron/engine/provision/record/lock-file.ts';
 import { printed } from '../../../engine/printed.ts';
 import type { Desk } from './desk.ts';
@@ -24,6 +28,13 @@ const look = (desk: Desk, { hosts = [1], authority = null as string | null } = {
   desk.calls.clusters.lookToAdopt({ hostIds: hosts.map((host) => desk.hostId(host)), cluster: null, authority });
 const exportKeys = ({ calls, clusterId }: Desk) => calls.clusters.exportKeys({ clusterId, passphrase });
 const lockOf = ({ steps }: Operation) => steps.find(({ step }) => step === 'Lock')?.detail;
+
+/** As if another console with the key had written it on the third host. */
+function plant(desk: Desk, stage: Stage, record: ClusterRecord): void {
+  const read = (name: string) => readFileSync(keyFile(desk, name), 'utf8');
+  const text = signRecord(record, { certificate: read('ca.pem'), key: read('ca.key') });
+  stage.host(3).files.write(stage.place.clusterRecord(desk.clusterId), text);
+}
 
 /** It has the key, and its own names for the hosts. */
 async function secondConsole(ann: Desk, stage: Stage): Promise<Desk> {
@@ -58,6 +69,26 @@ describe('the record of a cluster', () => {
       expect(namesIn(stage, 'locks')).toEqual([[], [], []]);
     },
   );
+
+  story('that shares its number with another is settled by adopting, and the next change', async (ann, stage) => {
+    const record = recordsOf(ann, stage)[0]!;
+    plant(ann, stage, { ...record, lastOperation: { ...record.lastOperation, title: 'Another' } });
+    expect(await ann.failure(ann.restart())).toMatchObject({ kind: 'behind' });
+    await ann.adopt();
+    await ann.done(ann.restart());
+    expect(new Set(textsOf(ann, stage)).size).toBe(1);
+  });
+
+  story('of a superseded generation does not count, although its number is higher', async (ann, stage) => {
+    const record = recordsOf(ann, stage)[0]!;
+    stage.empty(1, 2);
+    await ann.reopen();
+    await ann.done(ann.recover());
+    plant(ann, stage, { ...record, sequence: 1_000_500 });
+    expect(await look(ann, { hosts: [3] })).toMatchObject({ standing: 'same' });
+    await ann.done(ann.restart());
+    expect(recordsOf(ann, stage).map(({ cluster }) => cluster.generation?.number)).toEqual([2, 2, 2]);
+  });
 
   story('is refused if it was tampered with, and named where others are sound', async (ann, stage) => {
     const [sound = ''] = textsOf(ann, stage);
