@@ -183,7 +183,8 @@ export class Checks {
   }
 
   /** The lost majority served again, within the consoles' reach, well before the recovered data did. */
-  #wasBack({ atMs, generation }: AcknowledgedWrite, { shownAtMs }: AcceptedLoss): boolean {
+  #wasBack({ atMs, generation, node }: AcknowledgedWrite, { shownAtMs, knownNodes }: AcceptedLoss): boolean {
+    if (knownNodes?.includes(node) === false) return false;
     const next = [...this.#servedAtMs.values()].find((served) => served.generation > generation)?.atMs ?? 0;
     return atMs > shownAtMs && atMs < next - UNNOTICED_MS && this.#world.wasCalm({ fromMs: atMs, toMs: next });
   }

@@ -70,7 +70,7 @@ export function recover(without: readonly string[] = []): Order {
         refusals,
         remedies,
         outage: true,
-        loss: account === null ? undefined : loss,
+        loss: account === null ? undefined : { ...loss, knownNodes: nodes.map(({ name }) => name) },
         run: () => calls.recoveries.run({ ...wish, survivors, consent, acceptLoss: losesAll, ...confirmed }),
       };
     }),

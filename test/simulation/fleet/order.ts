@@ -30,6 +30,8 @@ export interface Loss {
    * no write from after the command's end.
    */
   readonly needsLostMajority?: true;
+  /** Names of the nodes that the console knows. It cannot see that others serve. */
+  readonly knownNodes?: readonly string[];
 }
 
 export interface Preview {

@@ -193,7 +193,7 @@ function lossWarnings(facts: RecoveryFacts, losesAll: boolean): Advice[] {
   } else if (losesAll) {
     const data = generation < generationOf(cluster) ? `of generation ${generation}, from before` : 'that it had after';
     const begins = plan.upTo === 0 ? 'empty' : `with the data ${data} the last restore or recovery`;
-    const text = `Nothing is left of the present data, so ${name} would begin ${begins}. Stop its clients first, and restore a backup afterwards.`;
+    const text = `Nothing is left of the present data, so ${name} would begin ${begins}. Stop its clients first, and restore a backup afterwards. If another console has moved it to other hosts, take it over from there instead.`;
     warnings.push(advice(text, { kind: 'restoreInPlace', cluster: name }));
   }
   if (unread.length > 0)
