@@ -17,7 +17,8 @@ import { CLUSTER, type World } from './world.ts';
 import { CALM_MS, withShortGap } from './write-gap.ts';
 
 const SETTLE_MS = 4000;
-const MOST_REMEDIES = 16;
+const MOST_IN_VAIN = 16;
+const MOST_REMEDIES = 32;
 const PASSPHRASE = 'a simulated passphrase';
 
 export class Day {
@@ -200,8 +201,9 @@ export class Day {
   async #mend(): Promise<void> {
     const { story, random } = this.#world;
     let operator = random.pick(this.#operators);
+    let inVain = 0;
     const tried: string[] = [];
-    for (let rounds = 0; rounds < MOST_REMEDIES; rounds++) {
+    for (let rounds = 0; inVain < MOST_IN_VAIN && rounds < MOST_REMEDIES; rounds++) {
       // No remedy can choose between them.
       if (this.#checks.hasTwoClusters) return;
       await sleep(rounds === 0 && this.#world.scheduler.nowMs < 60_000 ? 0 : SETTLE_MS * (1 + rounds));
@@ -210,14 +212,14 @@ export class Day {
       if (found === null && this.#world.nodes.running().length === 0) return;
       if (found?.unfinished.length === 0 && (await this.#world.isServing())) return;
       const remedies = [...operator.advice, ...(found === null ? [] : remediesIn(found))];
-      const advised = found === null ? [order.adopt] : this.#ordersFor(remedies, seat);
+      const advised = found === null ? [order.adopt()] : this.#ordersFor(remedies, seat);
       const keyOf = ({ title }: Order) => `${operator.name}: ${title}`;
       const timesOf = (given: Order) => tried.filter((one) => one === keyOf(given)).length;
       const [next] = advised.toSorted((one, other) => timesOf(one) - timesOf(other));
       if (next !== undefined) tried.push(keyOf(next));
-      if (next !== undefined) await operator.give(next);
+      const isProgress = next !== undefined && (await operator.give(next)).state === 'succeeded' && timesOf(next) === 1;
       // What one console has begun, another may be unable to finish.
-      if (rounds % 4 === 3) operator = this.#operators.find((one) => one !== operator) ?? operator;
+      if (!isProgress && ++inVain % 4 === 0) operator = this.#operators.find((one) => one !== operator) ?? operator;
     }
     story.fail('the remedies lead to a serving cluster', describe((await operator.look()).found));
   }
@@ -273,7 +275,7 @@ export class Day {
       calls.clusters.exportKeys({ clusterId, passphrase: PASSPHRASE }),
     );
     await second.use((calls) => calls.clusters.importKeys({ sealed, passphrase: PASSPHRASE }));
-    await second.give(order.adopt);
+    await second.give(order.adopt());
   }
 }
 

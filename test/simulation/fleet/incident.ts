@@ -55,8 +55,10 @@ export class Incident {
     for (const process of others.slice(0, random.integer(1, others.length + 1)))
       this.#world.strike(process, seconds * 1000);
     await this.#pass(seconds + 3);
-    const isOver = () =>
-      this.#pages.length % 2 === 0 && this.#log.incidents.every((one) => !isOutage(one) || one.endedAtUnixMs);
+    const isOver = () => {
+      const outages = this.#log.incidents.filter(isOutage);
+      return this.#pages.length === 2 * outages.length && outages.every((one) => one.endedAtUnixMs);
+    };
     for (let left = RESOLVED_WITHIN_SECONDS; left > 0 && !isOver(); left--) await this.#pass(1);
     const acks = clients.acknowledged.filter(({ key, atMs }) => key.startsWith(`${NEAR_WRITER}/`) && atMs > fromMs);
     const times = [fromMs, ...acks.map(({ atMs }) => atMs), scheduler.nowMs];
@@ -101,7 +103,8 @@ export class Incident {
       const { node, machine, parts } = process;
       const vitals = vitalsOf(process.glance(), node.config.electionTimeoutMs);
       const gossip = this.#alerterOf(process).look({
-        monotonicMs: performance.now(),
+        // Sums of fractions may fall just short of a limit, which would delay an alert by a look.
+        monotonicMs: Math.round(performance.now()),
         unixMs: Date.now(),
         vitals,
         members: parts.membership.members,

@@ -137,7 +137,7 @@ const newCaDuringRenewal: Opening = {
 const lostConsole: Opening = {
   async play({ operator, play }) {
     await operator.loseComputer();
-    await operator.give(order.adopt);
+    await operator.give(order.adopt());
     await play(order.rotate({ authority: true }), KILLS);
     await play(order.rotate({ finish: true }), KILLS);
   },

@@ -234,11 +234,12 @@ export const look: Order = {
   }),
 };
 
-export const adopt: Order = {
-  title: 'adopt',
+/** `authority`: the fingerprint of a new CA. */
+export const adopt = (authority: string | null = null): Order => ({
+  title: authority === null ? 'adopt' : `adopt with ${authority}`,
   preview: async ({ calls, hosts }) => {
-    const request = { hostIds: hosts.map(({ hostId }) => hostId), cluster: CLUSTER, authority: null };
+    const request = { hostIds: hosts.map(({ hostId }) => hostId), cluster: CLUSTER, authority };
     const { digest } = await calls.clusters.lookToAdopt(request);
     return { run: () => calls.clusters.adopt({ ...request, digest }).then(() => null) };
   },
-};
+});

@@ -28,7 +28,7 @@ export function orderFor(remedy: Remedy, { cluster, hosts, backup }: Situation):
     showPlan: order.apply,
     abandonChange: order.abandon,
     destroyCluster: order.destroy,
-    adoptCluster: order.adopt,
+    adoptCluster: order.adopt(remedy.authority),
     recoverCluster: recover(),
     restoreInPlace: restore(backup),
     undoRestore: undoRestore(remedy.generation ?? null),

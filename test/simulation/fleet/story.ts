@@ -18,6 +18,8 @@ export interface Broken {
   readonly detail: string;
 }
 
+const FINGERPRINT = /SHA256:[0-9a-f]{64}/g;
+
 export class Story {
   /** Commands and events. */
   readonly lines: string[] = [];
@@ -27,6 +29,7 @@ export class Story {
   readonly seen: Record<string, number> = {};
   violation: Broken | null = null;
   readonly #scheduler: Scheduler;
+  readonly #fingerprints = new Set<string>();
 
   constructor(scheduler: Scheduler) {
     this.#scheduler = scheduler;
@@ -37,7 +40,7 @@ export class Story {
   }
 
   note(text: string): string {
-    const line = `${inSeconds(this.#scheduler.nowMs).padStart(10)}  ${text}`;
+    const line = `${inSeconds(this.#scheduler.nowMs).padStart(10)}  ${text.replaceAll(FINGERPRINT, (one) => this.#nameOf(one))}`;
     if (this.violation === null) this.trace.push(line);
     return line;
   }
@@ -50,6 +53,11 @@ export class Story {
   fail(invariant: Invariant, detail: string): void {
     this.tell(`BROKEN: ${invariant}: ${detail}`);
     this.violation ??= { invariant, detail };
+  }
+
+  /** Keys are truly random, so the story numbers them. */
+  #nameOf(fingerprint: string): string {
+    return `SHA256:#${[...this.#fingerprints.add(fingerprint)].indexOf(fingerprint) + 1}`;
   }
 }
 
