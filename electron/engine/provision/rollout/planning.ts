@@ -11,10 +11,12 @@ import type { HostAddress } from '../../../contract/model.ts';
 import { changedSettings, newClusterSettings, type SettingsChange } from '../../../contract/settings.ts';
 import { certificateWarnings } from '../../certificates/certificate-dates.ts';
 import { dutiesOf } from '../../certificates/duty-secrets.ts';
+import { HEARD_WITHIN_MS } from '../../actions/catch-up.ts';
+import { follow } from '../../changes/follow.ts';
 import { FailureError, type FailureFacts, failureOf } from '../../failures/failure.ts';
 import { wayWithout } from '../../hosts/host-in-use.ts';
 import { type Advice, failureAsAdvice, joined, objections, remediesOf, textOf } from '../../status/advice.ts';
-import { type ClusterStatus, isServing } from '../../status/cluster-status.ts';
+import { isServing } from '../../status/cluster-status.ts';
 import { unfinishedGeneration } from '../../status/unfinished-order.ts';
 import { emptySite } from '../../status/leader-site.ts';
 import { plannedSurvival, risksIn } from '../../status/survival.ts';
@@ -141,6 +143,7 @@ export async function wishesOf(
 ): Promise<HostWish[]> {
   const keys = keysOf(cluster.clusterId);
   const duties = await dutiesOf(keys.dir, cluster);
+  const outside = members.some(({ joined }) => joined !== null) ? await nodesOutside(nodes, cluster) : [];
   const moved = store.listMembers(cluster.clusterId).filter(hasMoved);
   return Promise.all(
     members.map(async (member) => ({
@@ -154,16 +157,18 @@ export async function wishesOf(
       duties: duties === null ? undefined : dutiesText(duties),
       // Nodes that were added later get the data from the others.
       seed: member.joined ? null : seeds.of(cluster),
-      staysStopped: member.joined !== null && isOutside(nodes.status(cluster.clusterId), member),
+      staysStopped: member.joined !== null && outside.includes(member.nodeId),
     })),
   );
 }
 
 /** Such a node would fail its clients. The change that adds it starts it, once the cluster has taken it in. */
-function isOutside(status: ClusterStatus, { nodeId }: StoredMember): boolean {
-  return (
-    isServing(status) === true && status.members.some((one) => one.nodeId === nodeId && one.standing === 'outside')
-  );
+async function nodesOutside(nodes: ClusterContext['nodes'], { clusterId }: StoredCluster): Promise<string[]> {
+  // An engine that has just started has heard no node yet.
+  const wait = { clusterId, timeoutMs: HEARD_WITHIN_MS, signal: new AbortController().signal };
+  const status = await follow(nodes, wait, (now) => (isServing(now) === null ? null : now));
+  const members = status !== null && isServing(status) ? status.members : [];
+  return members.filter(({ standing }) => standing === 'outside').map(({ nodeId }) => nodeId);
 }
 
 /**

@@ -83,6 +83,8 @@ describe('the members of a cluster', () => {
   story('are applied without starting a node that an interrupted replacement has not taken in', async (ann, stage) => {
     const change = { ...add(ann, 2), kind: 'replace', nodeId: (await ann.nodeOn(2)).nodeId } as const;
     await ann.killedAt('Configuration', ann.changeMembers(change, 'node-2'));
+    // Like a command, it plans before the nodes have reported.
+    void ann.reopen();
     await ann.done(ann.apply((await ann.plan()).hash));
     expect(stage.nodes.running()).toHaveLength(2);
     expect(printed(await ann.view())).toContain('synod cluster replace-node main node-2');
