@@ -17,6 +17,8 @@ const recoveredNodeSchema = z.object({
   found: z.string(),
   /** It serves in the recovered cluster. Otherwise it becomes a former member. */
   survives: z.boolean(),
+  /** A recovery that is continued leaves it out, but does not remove it. */
+  staysMember: z.boolean().optional(),
 });
 export type RecoveredNode = z.infer<typeof recoveredNodeSchema>;
 

@@ -37,7 +37,7 @@ export const adoptedColumns = {
 export const recoveredColumns = {
   node: (one) => one.name,
   host: (one) => one.host,
-  afterwards: (one) => (one.survives ? 'serves' : 'former member'),
+  afterwards: (one) => (one.survives ? 'serves' : one.staysMember ? 'not started' : 'former member'),
   disk: (one) => one.found,
 } satisfies Columns<RecoveredNode>;
 

@@ -115,8 +115,7 @@ export function beginningSteps(
 
 export function continuingSteps({ cluster, nodes }: RecoveryFacts, survivors: readonly FoundNode[]): Steps {
   const members = nodes.filter(({ member }) => !member.isLeaving);
-  const started = survivors.filter(({ isEmptied }) => !isEmptied);
-  const says = `Set the old data aside and start ${namesOf(started)} with the recovered data, where that is not done yet.`;
+  const says = `Set the old data aside and start ${namesOf(survivors)} with the recovered data, where that is not done yet.`;
   return {
     steps: [workOn(members), ...continueGeneration(says), ...lastSteps(generationOf(cluster) - 1)],
     outcome: (work) => outcomeOf(rolloutOf(work), ''),

@@ -33,7 +33,11 @@ export function verdictOf(facts: RecoveryFacts): Verdict {
   if (continues) {
     const former = nodes.filter((_, at) => facts.nodes[at]?.member.isLeaving);
     const warnings = ofOrder.length === 0 ? [...laterWrites(facts), ...formerWarnings(facts, former)] : [];
-    return { continues, nodes, refusals: ofOrder, warnings, losesAll: false };
+    const shown = nodes.map((node, at) => {
+      const isLeftOut = !former.includes(node) && (!node.survives || facts.nodes[at]?.isEmptied);
+      return isLeftOut ? { ...node, survives: false, staysMember: true } : node;
+    });
+    return { continues, nodes: shown, refusals: ofOrder, warnings, losesAll: false };
   }
   const refusals = ofOrder.length > 0 ? ofOrder : refusalsOf(facts, survivors);
   const losesAll = facts.isOvertaken

@@ -126,6 +126,8 @@ describe('an interrupted recovery on emptied hosts', () => {
       await interrupt(ann, stage, 'Verify');
       stage[loss](1);
       await ann.reopen();
+      const { nodes } = await ann.calls.recoveries.preview({ clusterId: ann.clusterId });
+      expect(nodes).toMatchObject([{ survives: false, staysMember: true }, { survives: true }, { survives: true }]);
       expect(await ann.done(ann.recover())).toMatchObject({ remedies: [{ kind }] });
       expect(stage.nodes.running().map(({ generation }) => generation)).toEqual([2, 2]);
       expect(await stage.get(2, 'k')).toBe('new');
