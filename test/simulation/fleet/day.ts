@@ -202,7 +202,8 @@ export class Day {
     const { story, random } = this.#world;
     let operator = random.pick(this.#operators);
     let inVain = 0;
-    const tried: string[] = [];
+    let tried: string[] = [];
+    const helped = new Set<string>();
     for (let rounds = 0; inVain < MOST_IN_VAIN && rounds < MOST_REMEDIES; rounds++) {
       // No remedy can choose between them.
       if (this.#checks.hasTwoClusters) return;
@@ -217,7 +218,10 @@ export class Day {
       const timesOf = (given: Order) => tried.filter((one) => one === keyOf(given)).length;
       const [next] = advised.toSorted((one, other) => timesOf(one) - timesOf(other));
       if (next !== undefined) tried.push(keyOf(next));
-      const isProgress = next !== undefined && (await operator.give(next)).state === 'succeeded' && timesOf(next) === 1;
+      const isProgress =
+        next !== undefined && (await operator.give(next)).state === 'succeeded' && !helped.has(keyOf(next));
+      // It may have removed what made the others fail.
+      if (isProgress) tried = [...helped.add(keyOf(next))];
       // What one console has begun, another may be unable to finish.
       if (!isProgress && ++inVain % 4 === 0) operator = this.#operators.find((one) => one !== operator) ?? operator;
     }
