@@ -101,13 +101,10 @@ const refuseWithoutKey: ClusterStep = {
   async run({ parts, cluster: { clusterId, name: cluster } }) {
     const keys = parts.keysOf(clusterId);
     if ((await keys.authorityHere()).certificates.length > 0) return keys.refuseWithoutKey(cluster);
-    const text = `This console has no CA of ${cluster}. If its creation did not finish, there is nothing to recover: apply the plan, or destroy it.`;
+    const text = `This console has no CA of ${cluster}. If its creation did not finish, there is nothing to recover: apply the plan. Otherwise import its keys.`;
     throw refusedBy({
       refusals: [text],
-      remedies: [
-        { kind: 'applyPlan', cluster },
-        { kind: 'destroyCluster', cluster },
-      ],
+      remedies: [{ kind: 'applyPlan', cluster }],
     });
   },
 };

@@ -149,7 +149,7 @@ story('a creation that has installed nothing is not recovered', async (ann) => {
   await ann.killedAt('Connect', ann.calls.clusters.create({ name: 'main', hostIds, peerPort: null, clientPort: null }));
   ann.clusterId = (await ann.calls.fleet.get()).clusters[0]?.clusterId ?? '';
   expect(await ann.failure(ann.recover({ acceptLoss: true }))).toMatchObject({
-    remedies: [{ kind: 'applyPlan' }, { kind: 'destroyCluster' }],
+    remedies: [{ kind: 'applyPlan' }],
   });
   await ann.done(ann.apply());
 });
