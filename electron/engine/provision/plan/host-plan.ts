@@ -159,7 +159,7 @@ function isReadAtStart(resource: Resource): boolean {
 
 /** Difference that is allowed between the host's clock and times of its file system, in seconds. */
 const SAME_MOMENT_SECONDS = 1;
-/** A file that changes sooner after a node's start is not seen to be newer, since its time is also rounded down. */
+/** A file must change this long after a node's start to count as newer. File times are rounded down to seconds. */
 export const SEEN_AS_NEWER_SECONDS = SAME_MOMENT_SECONDS + 1.1;
 
 function serviceStep(

@@ -96,7 +96,7 @@ export class Claim implements Lock {
         ({ member }) => typeof needs === 'string' || needs.nodeIds.includes(member.nodeId),
       );
       const { said, unreached } = await this.#lock.hosts.take(hosts);
-      await this.#takeOver(said);
+      await this.#checkRecords(said);
       const lasting = new Set(hosts.filter(({ member }) => !member.isLeaving).map(({ host }) => host.name));
       const held = [...lasting].filter((name) => said.some(({ host }) => host === name)).length;
       if (typeof needs !== 'string' && unreached.length > 0) throw notLocked(unreached);
@@ -126,12 +126,12 @@ export class Claim implements Lock {
     const hosts = isHeld ? [] : this.#hosts().filter(({ member }) => member.nodeId === nodeId);
     const { said, unreached } = await this.#lock.hosts.take(hosts);
     if (unreached.length > 0) throw notLocked(unreached);
-    await this.#takeOver(said);
+    await this.#checkRecords(said);
     await this.recordProgress();
   }
 
   /** Hosts take only a record with a higher number than theirs, even if theirs is superseded. */
-  async #takeOver(said: readonly SeenOn[]): Promise<void> {
+  async #checkRecords(said: readonly SeenOn[]): Promise<void> {
     refuseOthersRecords(said, await this.#judging());
     const numbers = said.map(({ kept }) => claimedSequence(kept.recordText ?? '') ?? 0);
     this.#leastSequence = Math.max(this.#leastSequence, ...numbers);

@@ -162,7 +162,7 @@ export async function wishesOf(
   );
 }
 
-/** Such a node would fail its clients. The change that adds it starts it, once the cluster has taken it in. */
+/** Ids of the nodes that the cluster has not taken in. They would fail their clients, so an apply does not start them. */
 async function nodesOutside(nodes: ClusterContext['nodes'], { clusterId }: StoredCluster): Promise<string[]> {
   // An engine that has just started has heard no node yet.
   const wait = { clusterId, timeoutMs: HEARD_WITHIN_MS, signal: new AbortController().signal };
