@@ -133,14 +133,10 @@ describe.runIf(isBuilt)("the manual's commands", () => {
 
 /** The hosts of the lab give no root, so that a cluster in the system's folders becomes one in the login's; and nobody is at a terminal. */
 function atHand(command: string, hash: string): string {
-  return (
-    command
-      .replace('4f1c…', hash)
-      // Other tests' labs have the same addresses, and use the standard ports.
-      .replace('--hosts db1,db2,db3', '$& --peer-port 17612 --client-port 17611')
-      .replace('--place system --data-dir /srv/data', '')
-      .replace('--out orders.keys', '--out orders.keys --passphrase-stdin < orders.passphrase')
-  );
+  return command
+    .replace('4f1c…', hash)
+    .replace('--place system --data-dir /srv/data', '')
+    .replace('--out orders.keys', '--out orders.keys --passphrase-stdin < orders.passphrase');
 }
 
 function withHost(command: string, { host, name, lab }: { host: HostView; name: string; lab: string }): string {

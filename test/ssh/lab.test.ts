@@ -60,6 +60,13 @@ describe('a lab', () => {
     expect(names).toEqual(grown.hosts.map(({ name, home }) => [name, home, home]));
   });
 
+  it('shares no address with a lab that comes up beside it', async ({ onTestFinished }) => {
+    const beside = await makeFolder();
+    onTestFinished(async () => void (await labDown(beside)));
+    const labs = await Promise.all([up(2), labUp({ root: beside, hosts: 2, server: labServer })]);
+    expect(new Set(labs.flatMap(({ hosts }) => hosts.map(({ address }) => address))).size).toBe(4);
+  });
+
   it('comes up once when two ask at the same time', async () => {
     const [one, other] = await Promise.all([up(2), up(2)]);
     expect(one).toEqual(other);

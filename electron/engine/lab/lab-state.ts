@@ -19,7 +19,7 @@ const portSchema = z.number().int().min(1).max(65535);
 export const labHostSchema = z.object({
   /** "host-1", "host-2", … */
   name: z.string().regex(/^host-\d+$/),
-  /** 127.0.0.11 and higher, if the system allows it. Otherwise 127.0.0.1, with a separate port for each host. */
+  /** In the lab's own loopback network, if the system allows it. Otherwise 127.0.0.1, with a separate port for each host. */
   address: z.string(),
   sshPort: portSchema,
   home: z.string(),

@@ -30,7 +30,7 @@ import {
   replaceFile,
   writeJson,
 } from './lab-state.ts';
-import { addressOfHost, randomPort } from './ports.ts';
+import { type LabNetwork, networkOf, randomPort, reserveNetwork } from './ports.ts';
 import { isAlive, signalProcess } from './process-identity.ts';
 import { type ListeningReport, type ServerReport, serverReportSchema } from './server-report.ts';
 
@@ -89,12 +89,24 @@ function checkLength(root: string): void {
 
 async function bringUp(root: string, options: LabUpOptions): Promise<LabState> {
   await makeRoot(root);
-  const state = await withHosts(root, await readLabState(root), options.hosts);
-  const running = await runningServer(root);
+  const before = await withClientKey(root, await readLabState(root));
+  const [first] = before.hosts;
+  const network = first === undefined ? await reserveNetwork() : networkOf(first.address);
+  try {
+    const hosts = [...before.hosts];
+    while (hosts.length < options.hosts) hosts.push(await makeHost(root, hosts.length + 1, network));
+    return await serve({ ...before, hosts }, options.server);
+  } finally {
+    network.release();
+  }
+}
+
+async function serve(state: LabState, server: LabServerProgram): Promise<LabState> {
+  const running = await runningServer(state.root);
   if (running !== null && serves(running, state)) return state;
   await writeState(state);
   if (running !== null) await stopServer(running);
-  const listening = await startServer(state, options.server);
+  const listening = await startServer(state, server);
   const ports = new Map(listening.hosts.map((host) => [host.name, host.sshPort]));
   const hosts = state.hosts.map((host) => ({ ...host, sshPort: ports.get(host.name) ?? host.sshPort }));
   const served = { ...state, hosts };
@@ -134,30 +146,28 @@ export async function labDown(root: string): Promise<{ removed: boolean; process
   return done ?? { removed: false, processesEnded: 0 };
 }
 
-async function withHosts(root: string, before: LabState | null, count: number): Promise<LabState> {
+async function withClientKey(root: string, before: LabState | null): Promise<LabState> {
   const layout = labLayout(root);
   await mkdir(layout.keys, { recursive: true, mode: 0o700 });
   await publicKeyAt(layout.clientKey, 'synod-lab');
-  const state: LabState = before ?? {
+  if (before !== null) return before;
+  return {
     root,
     hosts: [],
     user: ownUser().username,
     clientKeyPath: layout.clientKey,
     knownHostsPath: layout.knownHosts,
   };
-  const hosts = [...state.hosts];
-  for (let number = hosts.length + 1; number <= count; number += 1) hosts.push(await makeHost(root, number));
-  return { ...state, hosts };
 }
 
-async function makeHost(root: string, number: number): Promise<LabHost> {
+async function makeHost(root: string, number: number, network: LabNetwork): Promise<LabHost> {
   const layout = labLayout(root);
   const name = `host-${number}`;
   const home = layout.home(name);
   await mkdir(home, { recursive: true, mode: 0o700 });
   const hostPublicKey = await publicKeyAt(layout.hostKey(name), name);
   const wireKey = Buffer.from(hostPublicKey.split(' ')[1] ?? '', 'base64');
-  const address = await addressOfHost(number);
+  const address = network.addressOf(number);
   return { name, address, sshPort: randomPort(), home, hostKeyFingerprint: fingerprintOf(wireKey), hostPublicKey };
 }
 

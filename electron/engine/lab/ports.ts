@@ -1,6 +1,8 @@
 /** Addresses and ports for the lab on this computer. */
+import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import { createServer } from 'node:net';
+import { readFile } from 'node:fs/promises';
+import { createServer, type Server } from 'node:net';
 
 /**
  * Below Linux's port range for outgoing connections (32768 and higher). Otherwise such a connection could take a
@@ -8,6 +10,8 @@ import { createServer } from 'node:net';
  */
 const LOWEST_PORT = 20_000;
 const HIGHEST_PORT = 32_000;
+/** A lab that is being created listens there, on the first address of its network. */
+const RESERVATION_PORT = 19_999;
 
 /** The preferred port, then alternatives. */
 export function portCandidates(preferred: number): number[] {
@@ -18,25 +22,74 @@ export function randomPort(): number {
   return LOWEST_PORT + Math.floor(Math.random() * (HIGHEST_PORT - LOWEST_PORT));
 }
 
-/**
- * 127.0.0.11 for the first host (number 1), and so on. 127.0.0.1 if the system does not allow these addresses
- * (macOS).
- */
-export async function addressOfHost(number: number): Promise<string> {
-  const address = `127.0.0.${10 + number}`;
-  return (await canBind(address, 0)) ? address : '127.0.0.1';
+export interface LabNetwork {
+  /** The address of the host with this number, from 1. */
+  addressOf(host: number): string;
+  /** Call this once the hosts listen. From then on, their sockets keep other labs away. */
+  release(): void;
 }
 
-/** True if this computer can listen there now. Port 0 only checks the address. */
-export async function canBind(address: string, port: number): Promise<boolean> {
-  const server = createServer();
-  try {
-    server.listen(port, address);
-    await once(server, 'listening');
-    return true;
-  } catch {
-    return false;
-  } finally {
-    server.close();
+const SHARED_ADDRESS = '127.0.0.1';
+
+/** The network that an address of an existing lab belongs to. */
+export function networkOf(address: string): LabNetwork {
+  const addressOf = (host: number) => (address === SHARED_ADDRESS ? address : `${prefixOf(address)}${10 + host}`);
+  return { addressOf, release() {} };
+}
+
+const prefixOf = (address: string) => address.slice(0, address.lastIndexOf('.') + 1);
+
+/** Random, so that the network of a lab that is down is very unlikely to be taken meanwhile. */
+const randomNetworks = () => Array.from({ length: 30 }, () => `127.${randomInt(128, 255)}.${randomInt(256)}.1`);
+
+/**
+ * A /24 of the loopback range on which nothing listens, so that labs side by side can use the same ports. If the system
+ * allows no such address, all hosts share 127.0.0.1. `candidates`: the first address of each network to try.
+ */
+export async function reserveNetwork(candidates: readonly string[] = randomNetworks()): Promise<LabNetwork> {
+  for (const first of candidates) {
+    const reservation = await listenAt(first, RESERVATION_PORT);
+    if (reservation === null) continue;
+    const isUsed = (await listeners()).some(
+      ({ address }) => address !== first && prefixOf(address) === prefixOf(first),
+    );
+    if (!isUsed) return { ...networkOf(first), release: () => void reservation.close() };
+    reservation.close();
   }
+  return networkOf(SHARED_ADDRESS);
+}
+
+/** True if this computer can listen there now. */
+export async function canBind(address: string, port: number): Promise<boolean> {
+  const server = await listenAt(address, port);
+  server?.close();
+  return server !== null;
+}
+
+function listenAt(address: string, port: number): Promise<Server | null> {
+  const server = createServer((socket) => socket.destroy()).listen(port, address);
+  return once(server, 'listening').then(
+    () => server,
+    () => null,
+  );
+}
+
+interface Listener {
+  address: string;
+  port: number;
+  uid: number;
+  inode: string;
+}
+
+/** Reads /proc/net/tcp (proc(5)): the local address is hexadecimal in host byte order, and state 0A means listening. */
+export async function listeners(): Promise<Listener[]> {
+  const lines = (await readFile('/proc/net/tcp', 'utf8').catch(() => '')).trim().split('\n').slice(1);
+  return lines.flatMap((line) => {
+    const columns = line.trim().split(/\s+/);
+    const [hexAddress, hexPort] = (columns[1] ?? '').split(':');
+    const inode = columns[9];
+    if (columns[3] !== '0A' || hexAddress === undefined || hexPort === undefined || inode === undefined) return [];
+    const address = [...Buffer.from(hexAddress, 'hex')].reverse().join('.');
+    return [{ address, port: Number.parseInt(hexPort, 16), uid: Number(columns[7]), inode }];
+  });
 }

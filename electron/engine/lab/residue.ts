@@ -5,6 +5,7 @@ import { resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { findLabProcesses, labRootOf } from './lab-processes.ts';
 import type { LabState } from './lab-state.ts';
+import { listeners } from './ports.ts';
 
 export interface Residue {
   kind: 'process' | 'socket' | 'file';
@@ -64,16 +65,9 @@ async function leftUnixSockets(root: string): Promise<Residue[]> {
   return below.map((path) => ({ kind: 'socket', what: path }));
 }
 
-interface Listener {
-  address: string;
-  port: number;
-  uid: number;
-  inode: string;
-}
-
 /**
- * Processes of this user that listen on the lab's addresses. Labs use the same addresses. So a port that another user
- * or another lab of this user has now is not counted.
+ * Processes of this user that listen on the lab's addresses. Labs of earlier releases share theirs. So a port that
+ * another user or another lab of this user has now is not counted.
  */
 async function leftListeners(root: string, scope: ResidueScope): Promise<Residue[]> {
   const places = [...scope.ports, ...scope.hosts.map(({ address, sshPort }) => ({ address, port: sshPort }))];
@@ -86,19 +80,6 @@ async function leftListeners(root: string, scope: ResidueScope): Promise<Residue
   return suspects
     .filter(({ inode }) => !foreign.has(inode))
     .map(({ address, port }) => ({ kind: 'socket', what: `${address}:${port}` }));
-}
-
-/** Reads /proc/net/tcp (proc(5)): the local address is hexadecimal in host byte order, and state 0A means listening. */
-async function listeners(): Promise<Listener[]> {
-  const lines = (await readFile('/proc/net/tcp', 'utf8').catch(() => '')).trim().split('\n').slice(1);
-  return lines.flatMap((line) => {
-    const columns = line.trim().split(/\s+/);
-    const [hexAddress, hexPort] = (columns[1] ?? '').split(':');
-    const inode = columns[9];
-    if (columns[3] !== '0A' || hexAddress === undefined || hexPort === undefined || inode === undefined) return [];
-    const address = [...Buffer.from(hexAddress, 'hex')].reverse().join('.');
-    return [{ address, port: Number.parseInt(hexPort, 16), uid: Number(columns[7]), inode }];
-  });
 }
 
 async function inodesOfOtherLabs(root: string): Promise<Set<string>> {
