@@ -17,6 +17,7 @@ export default defineConfig({
     fsModuleCachePath: 'node_modules/.cache/transformed',
     testTimeout: 60_000,
     hookTimeout: 120_000,
+    expect: { poll: { timeout: DEADLINE_MS } },
     setupFiles: ['./test/equal-bytes.ts'],
     // Workers and the programs that tests start keep their compiled code there.
     env: { NODE_COMPILE_CACHE: join(import.meta.dirname, 'node_modules/.cache/compiled') },
@@ -27,16 +28,31 @@ export default defineConfig({
       { extends: true, test: { ...unit, name: 'unit-isolated', include: testFiles['unit-isolated'] ?? [] } },
       {
         extends: true,
+        test: { ...unit, ...native, name: 'simulation', include: testFiles.simulation ?? [], testTimeout: 600_000 },
+      },
+      {
+        extends: true,
         test: {
           ...native,
-          name: 'processes',
-          include: testFiles.processes ?? [],
-          globalSetup: ['./test/build-once.ts', './test/turns.ts'],
-          setupFiles: ['./test/take-turn.ts'],
-          env: { SYNOD_TEST_COMMAND: lightCommand },
+          name: 'main-job',
+          include: testFiles['main-job'] ?? [],
+          setupFiles: ['./test/run/own-processes.ts'],
+          // grpc-js gives TLS an IP address as the server's name.
+          execArgv: ['--disable-warning=DEP0123'],
           sequence: { groupOrder: 1 },
+        },
+      },
+      {
+        extends: true,
+        test: {
+          ...native,
+          name: 'system',
+          include: testFiles.system ?? [],
+          globalSetup: ['./test/build-once.ts', './test/turns.ts'],
+          setupFiles: ['./test/run/own-processes.ts', './test/take-turn.ts'],
+          env: { SYNOD_TEST_COMMAND: lightCommand },
+          sequence: { groupOrder: 2 },
           maxWorkers: CORES + 1,
-          expect: { poll: { timeout: DEADLINE_MS } },
         },
       },
     ],

@@ -16,7 +16,7 @@ export default class FileOrder extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files);
     const { unit = [], processes = [] } = Object.groupBy(sorted, ({ project }) =>
-      project.name === 'processes' ? 'processes' : 'unit',
+      project.name === 'system' ? 'processes' : 'unit',
     );
     const folders = Map.groupBy(processes, ({ moduleId }) =>
       needsTurn(moduleId) ? relative(process.cwd(), moduleId).split('/', 2).join('/') : 'without a turn',

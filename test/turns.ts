@@ -20,6 +20,7 @@ const WITHOUT_TURN = [
   'demo/installed',
   'clients/patroni',
   'released/released',
+  'run/test-run',
   'runbooks/runbooks',
   'agent/pause',
   'agent/supervisor',

@@ -1,4 +1,5 @@
-import { existsSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { expect, it, onTestFinished } from 'vitest';
 import { isOnOwnDisk, missingMount } from './mounts.ts';
 
@@ -15,11 +16,11 @@ it.each([
   expect(missingMount(path, { fstab, mounts: `/dev/sda / ext4 rw\n${mounted}\n` })).toBe(missing);
 });
 
-it('notices a missing mount whose mount point is on a third file system', async ({ signal, skip }) => {
-  skip(!existsSync('/dev/shm'), 'there is no /dev/shm');
-  const path = realpathSync(mkdtempSync('/dev/shm/synod-mounts-'));
-  onTestFinished(() => rmSync(path, { recursive: true }));
-  const fstabPath = `${path}/fstab`;
+it('notices a missing mount whose mount point is on a third file system', async ({ signal }) => {
+  const path = '/proc/sys/kernel';
+  const folder = mkdtempSync(`${tmpdir()}/synod-mounts-`);
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const fstabPath = `${folder}/fstab`;
   writeFileSync(fstabPath, `nas:/export ${path} nfs\n`);
   await expect(isOnOwnDisk(path, { dataDir: '/', signal, fstabPath })).rejects.toThrow('is not mounted');
 });

@@ -57,7 +57,7 @@ export async function benchFaults(args: readonly string[]): Promise<void> {
   });
   const [faults, seed] = [parseCount('faults', values.faults), parseCount('seed', values.seed)];
   const obstacle = goObstacle();
-  if (obstacle !== null) throw new Error(`${obstacle}; as root, "npm test" installs them`);
+  if (obstacle !== null) throw new Error(`${obstacle}; as root, "npm run test:setup" installs them`);
   await buildLoad();
   process.stderr.write(`seed ${seed}\n`);
   const cluster = await createTestCluster(3, { snapshotRule });

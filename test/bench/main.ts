@@ -21,7 +21,6 @@
  *   packets    what faults in the kernel hit, and that they end although console, agents and nodes are killed
  *   patch-day  five hosts are rebooted under load, from the console and unattended
  *   night      a drive fails and backups go to S3 on hosts of the lab, with no console; then the site is lost
- *   dead-ends  whether the remedies lead out of each interrupted change, in each bad state
  *   recorder   what the flight recorder costs a node
  *   counting   what counting its clients' calls costs a node
  *   console    the whole console with 100 hosts and 50 nodes, from the hosts to the screen; the tab Data with 500,000 keys
@@ -71,10 +70,6 @@ const suites: Readonly<Record<string, Suite>> = {
   packets: { load: async () => (await import('./packets/suite.ts')).benchPackets, file: 'packets/suite.ts' },
   'patch-day': { load: async () => (await import('./patch-day/suite.ts')).benchPatchDay, file: 'patch-day/suite.ts' },
   night: { load: async () => (await import('./night.ts')).benchNight, file: 'night.ts' },
-  'dead-ends': {
-    load: async () => (await import('../dead-ends/suite.ts')).benchDeadEnds,
-    file: '../dead-ends/suite.ts',
-  },
   recorder: { load: async () => (await import('./recorder.ts')).benchRecorder, file: 'recorder.ts' },
   counting: { load: async () => (await import('./counting.ts')).benchCounting, file: 'counting.ts' },
   console: { load: async () => (await import('./console/suite.ts')).benchConsole, file: 'console/suite.ts' },

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { etcdFolder } from '../etcd/install-etcd.js';
+import { etcdFolder } from '../setup/places.ts';
 import { ETCD } from '../etcd/real-etcd.ts';
 
 const NEWEST = join(dirname(etcdFolder), 'etcd-3.6/etcd');

@@ -7,7 +7,7 @@ import type { NodeConfig } from '../../cluster-node/contract/node-config.ts';
 import { issue, operatorLeaf } from '../../electron/engine/certificates/certificates.ts';
 import { createTestCluster } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';
-import { condaFolder, condaPackages } from './programs.js';
+import { condaFolder, condaPackages } from '../setup/places.ts';
 
 export const WAIT_MS = 120_000;
 
@@ -21,7 +21,7 @@ export function documented(heading: string, endpoints: readonly string[]): strin
 }
 
 export function skipWithout(program: keyof typeof condaPackages, { skip }: TestContext): void {
-  const reason = `${program} is missing: with micromamba, "npm test" installs conda-forge's ${condaPackages[program]}`;
+  const reason = `${program} is missing: "npm run test:setup" installs conda-forge's ${condaPackages[program]}`;
   skip(!existsSync(join(condaFolder, 'bin', program)), reason);
 }
 

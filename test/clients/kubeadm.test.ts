@@ -10,7 +10,7 @@ import { expect, test } from 'vitest';
 import { issue, operatorLeaf } from '../../electron/engine/certificates/certificates.ts';
 import { createTestCluster } from '../fixtures/test-cluster.ts';
 import { documented, skipWithout, WAIT_MS } from './client-site.ts';
-import { condaFolder } from './programs.js';
+import { condaFolder } from '../setup/places.ts';
 
 const run = promisify(execFile);
 

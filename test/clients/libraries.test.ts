@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { until } from '../fixtures/until.ts';
 import { openSite, WAIT_MS } from './client-site.ts';
-import { GO_CLIENT, goSettings } from './programs.js';
+import { GO_CLIENT, goSettings } from '../setup/places.ts';
 
 interface Library {
   readonly heading: string;

@@ -1,4 +1,4 @@
-/** A sample of `npm run bench -- dead-ends`. Its seeds give the changes up, which no other test does. */
+/** A sample of `npm run test:long -- dead-ends`. Its seeds give the changes up, which no other test does. */
 import { expect, it, onTestFinished } from 'vitest';
 import { Bed } from './bed.ts';
 import { optionsOf, play, type Trial } from './trial.ts';

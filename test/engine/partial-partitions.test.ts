@@ -9,6 +9,7 @@ import { DemoCluster } from '../../electron/cli/demo/endpoints.ts';
 import { pause, Writer } from '../../electron/cli/demo/writer.ts';
 import type { ClusterView, Link } from '../../electron/contract/model.ts';
 import { between, majoritiesRing } from '../../electron/contract/partitions.ts';
+import { allowedSkips } from '../run/skips.ts';
 import {
   buildResources,
   cleanUp,
@@ -77,7 +78,7 @@ describe('a cluster that serves in a partial partition', { timeout: 180_000 }, (
       said.push(`${leader === null ? 'nobody leads' : 'led'}, ${health.level}: ${health.headline.split(',')[0]}`);
     }
     await succeeded(under.client, (await under.client.actions.run({ kind: 'healAll', clusterId })).operationId);
-    if (said.length === 0) skip('this machine is too busy: the nodes held elections all the time');
+    if (said.length === 0) skip(allowedSkips.constantElections);
     expect(new Set(said)).toEqual(new Set(['led, warn: Ready for writes']));
   });
 });

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { EtcdClient } from '../../electron/engine/etcd/client.ts';
-import { etcdFolder } from './install-etcd.js';
+import { etcdFolder } from '../setup/places.ts';
 import { freePorts } from '../fixtures/free-ports.ts';
 
 export const ETCD = path.join(etcdFolder, 'etcd');

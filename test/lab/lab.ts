@@ -198,6 +198,11 @@ async function enclose(name: string, endsWithOwner: boolean): Promise<LabState> 
   }
 }
 
+/** Removes the folders and control groups of labs whose owner has died. */
+export async function cleanUpDeadLabs(): Promise<void> {
+  if (readLabs().length > 0) await alone(removeDeadLabs);
+}
+
 /** Called alone: a lab without a state is then none that is just starting. */
 async function removeDeadLabs(): Promise<void> {
   for (const { name, state } of readLabs())

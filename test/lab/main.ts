@@ -64,7 +64,7 @@ async function up(argv: readonly string[]): Promise<number> {
   return 0;
 }
 
-/** For tests before they run. Where no lab can run there is nothing to prepare. */
+/** Where no lab can run there is nothing to prepare. */
 async function prepare(): Promise<number> {
   const obstacle = labObstacle();
   write(obstacle === null ? await rootFileSystem() : `No lab here: ${obstacle}.`);

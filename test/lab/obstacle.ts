@@ -23,13 +23,8 @@ const NAMESPACES = ['--mount', '--net', '--pid', '--fork', '--mount-proc'];
 const PROBE =
   'mount -t tmpfs probe /run; ip link add probe type bridge; rmdir "$(mktemp -d -p "$0" synod-lab-probe-XXXXXX)"';
 
-/**
- * null: labs can run here. Else the reason, in words that complete "skipped: …". SYNOD_LAB_OBSTACLE gives one from outside:
- * test/run.js does where the root file system cannot be built.
- */
+/** null: labs can run here. Else the reason, in words that complete "skipped: …". */
 export function labObstacle(): string | null {
-  const { SYNOD_LAB_OBSTACLE } = process.env;
-  if (SYNOD_LAB_OBSTACLE !== undefined) return SYNOD_LAB_OBSTACLE;
   if (process.platform !== 'linux') return 'hosts under systemd-nspawn need Linux';
   if (process.getuid?.() !== 0) return 'only root can make hosts under systemd-nspawn';
   const missing = Object.entries(NEEDED).flatMap(([file, origin]) => (existsSync(file) ? [] : [origin]));

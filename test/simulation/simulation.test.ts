@@ -47,9 +47,7 @@ const BEGINS_AT: ReadonlyMap<string, number> = new Map([
 const ONLY_SLOW: ReadonlySet<string> = new Set(['never tells a follower to stop']);
 
 describe('the simulator', () => {
-  it(`finds no violation in ${SEEDS} seeds, in some of which disks lose things while members change`, {
-    timeout: 60_000,
-  }, () => {
+  it(`finds no violation in ${SEEDS} seeds, in some of which disks lose things while members change`, () => {
     let losingAndChanging = 0;
     let changes = 0;
     let reads = 0;
@@ -85,7 +83,7 @@ describe('the simulator', () => {
     { seed: 36_285, only: [2, 19, 34], about: 'two rivals that each lead for a moment' },
     { seed: 40_981, only: [0, 1, 2, 59, 60, 69, 86, 87], about: 'reads that wait for a leader with a backlog' },
     { seed: 200_806, only: [0, 1, 4, 6, 13, 17, 18, 28, 29, 36, 58, 61], about: 'a full disk under a stop entry' },
-  ])('sees the cluster come back after $about', { timeout: 60_000 }, ({ seed, only }) => {
+  ])('sees the cluster come back after $about', ({ seed, only }) => {
     expect(simulate(seed, { only, hasHints: false }).violation).toBeNull();
   });
 
@@ -132,7 +130,7 @@ describe('the simulator', () => {
 describe('negative controls', () => {
   const quick = Object.entries(CONTROLS).filter(([name]) => !RARE.some((rare) => rare === name));
 
-  it.each(quick)('catches a node that %s', { timeout: 60_000 }, (name, control) => {
+  it.each(quick)('catches a node that %s', (name, control) => {
     let caught: Outcome['violation'] = null;
     const first = BEGINS_AT.get(name) ?? 1;
     for (let seed = first; seed < first + CONTROL_SEEDS && caught === null; seed++) {

@@ -12,7 +12,7 @@
  */
 import { cpus, loadavg } from 'node:os';
 import { inspect, parseArgs } from 'node:util';
-import { installEtcd } from '../../etcd/install-etcd.js';
+import { installEtcd } from '../../setup/etcd.ts';
 import { ETCD } from '../../etcd/real-etcd.ts';
 import { goObstacle } from '../go-program.ts';
 import { type BenchCluster, startEtcdCluster, startSynodCluster } from '../node/clusters.ts';
@@ -31,7 +31,7 @@ const WARM_UP_CALLS = 20_000;
 export async function benchClients(args: readonly string[]): Promise<void> {
   const options = parseOptions(args);
   const obstacle = goObstacle();
-  if (obstacle !== null) throw new Error(`${obstacle}; as root, "npm test" installs them`);
+  if (obstacle !== null) throw new Error(`${obstacle}; as root, "npm run test:setup" installs them`);
   await Promise.all([buildLoad(), options.alone || peerEtcd() !== ETCD || installEtcd()]);
   const peer = options.alone ? undefined : peerName();
   const measured = new Map<ClientRow['measure'], Sample[]>();

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import * as z from 'zod';
 import type { Period } from '../../../electron/contract/period.ts';
-import { condaFolder } from '../../clients/programs.js';
+import { condaFolder } from '../../setup/places.ts';
 import { until } from '../../fixtures/until.ts';
 import { buildGoProgram } from '../go-program.ts';
 

@@ -14,7 +14,8 @@ import { Story } from './story.ts';
 import { currentProcess, VirtualTime } from './virtual/virtual-time.ts';
 import { World } from './world.ts';
 
-const IN_MEMORY = '/dev/shm';
+/** A folder in memory is quicker. A test run names its own, which is removed after an interruption too. */
+const PARENT = process.env['TMPDIR'] === undefined && existsSync('/dev/shm') ? '/dev/shm' : tmpdir();
 
 await installStandIns();
 
@@ -24,7 +25,7 @@ export async function simulateFleet({ seed, control, action, hasTrace }: FleetJo
   // Most errors are expected, and their stacks are costly.
   Error.stackTraceLimit = hasTrace ? 10 : 0;
   const undo = control === null ? [] : (FLEET_CONTROLS[control]?.() ?? []);
-  const folder = mkdtempSync(join(existsSync(IN_MEMORY) ? IN_MEMORY : tmpdir(), 'synod-fleet-'));
+  const folder = mkdtempSync(join(PARENT, 'synod-fleet-'));
   const scheduler = new Scheduler(seed);
   const story = new Story(scheduler);
   const fail = (error: unknown) => story.fail('no internal error', stackOf(error));

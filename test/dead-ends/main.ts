@@ -1,17 +1,4 @@
-/**
- * npm run bench -- dead-ends [--change NAMES] [--state NAMES] [--steps N] [--sample N] [--seed N] [--results FILE]
- *                            [--players N] [--json]
- *
- * Runs each change of a cluster in each bad state, once to its end, and once for each of its steps, after which the
- * console is killed. Then follows only the program's remedies, which must lead to a healthy cluster with every
- * acknowledged write. The clusters run on this computer. The exit code is 1 if there is a dead end.
- *
- *   --change, --state   only these, separated by commas; test/dead-ends/tables.ts has the names
- *   --steps N           kill only after N steps; 0: never
- *   --sample N          N trials chosen by the seed, spread evenly over changes and states
- *   --results FILE      keep each trial in this file; a later search plays its dead ends again, and goes on from there
- *   --players N         trials side by side, each with a cluster of its own (default: 1)
- */
+/** The search for dead ends. */
 import { randomInt } from 'node:crypto';
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { inspect, parseArgs } from 'node:util';
@@ -21,6 +8,20 @@ import { nextTrial, type Pair, pairsOf, type Result } from './agenda.ts';
 import { Bed } from './bed.ts';
 import { changes, states } from './tables.ts';
 import { optionsOf, play, type Trial } from './trial.ts';
+
+const USAGE = `npm run test:long -- dead-ends [--change NAMES] [--state NAMES] [--steps N] [--sample N] [--seed N] [--results FILE]
+                               [--players N] [--json]
+
+Runs each change of a cluster in each bad state, once to its end, and once for each of its steps, after which the
+console is killed. Then follows only the program's remedies, which must lead to a healthy cluster with every
+acknowledged write. The clusters run on this computer. The exit code is 1 if there is a dead end.
+
+  --change, --state   only these, separated by commas; test/dead-ends/tables.ts has the names
+  --steps N           kill only after N steps; 0: never
+  --sample N          N trials chosen by the seed, spread evenly over changes and states
+  --results FILE      keep each trial in this file; a later search plays its dead ends again, and goes on from there
+  --players N         trials side by side, each with a cluster of its own (default: 1)
+`;
 
 /** About what most changes have. */
 const SAMPLED_STEPS = 6;
@@ -40,7 +41,10 @@ const options = {
   json: { type: 'boolean' },
 } as const;
 
-export async function benchDeadEnds(args: readonly string[]): Promise<void> {
+if (process.argv.includes('--help')) process.stdout.write(USAGE);
+else await search(process.argv.slice(2));
+
+async function search(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({ args: [...args], options });
   const seed = Number(values.seed ?? randomInt(1, 2 ** 31));
   const pairs = pairsOf(
@@ -54,21 +58,12 @@ export async function benchDeadEnds(args: readonly string[]): Promise<void> {
   const isFree = (pair: Pair) => ![...playing].some((one) => one.change === pair.change && one.state === pair.state);
   const next = () => first.shift() ?? (given ? null : nextTrial(pairs.filter(isFree), [...results.values()], seed));
   await setup();
-  const beds: Bed[] = [];
-  let isStopped = false;
-  // The hosts' programs are detached, and would outlive the search.
-  for (const signal of ['SIGINT', 'SIGTERM'])
-    process.once(signal, () => {
-      isStopped = true;
-      void Promise.allSettled(beds.map((bed) => bed.close())).then(() => process.exit(1));
-    });
   const complain = (error: unknown) => {
-    if (!isStopped) process.stderr.write(`A cluster did not get ready for a trial: ${inspect(error)}\n`);
+    process.stderr.write(`A cluster did not get ready for a trial: ${inspect(error)}\n`);
     return false;
   };
   const player = async () => {
     const bed = await Bed.open();
-    beds.push(bed);
     try {
       await bed.create();
       await bed.save();
@@ -82,7 +77,6 @@ export async function benchDeadEnds(args: readonly string[]): Promise<void> {
           if (!isUp) await bed.startFromCopy();
         }
         const outcome = await play(bed, trial);
-        if (isStopped) return;
         const story = [...earlier.map((one) => `the cluster has been through ${optionsOf(one)}`), ...outcome.story];
         const result = { ...trial, ...outcome, seconds: Math.round((performance.now() - beganMs) / 1000) };
         results.set(optionsOf(result), result);
@@ -94,11 +88,10 @@ export async function benchDeadEnds(args: readonly string[]): Promise<void> {
       complain(error);
       throw error;
     } finally {
-      if (!isStopped) await bed.close();
+      await bed.close();
     }
   };
   const ends = await Promise.allSettled(Array.from({ length: Number(values.players ?? 1) }, player));
-  if (isStopped) return;
   for (const end of ends) if (end.status === 'rejected') throw end.reason;
   const deadEnds = [...results.values()].filter(({ deadEnd }) => deadEnd !== null);
   const kills = [...results.values()].filter(({ wasInterrupted }) => wasInterrupted).length;

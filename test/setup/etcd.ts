@@ -1,25 +1,19 @@
 /**
  * etcd 3.5, which Synod is compared with. Debian 12 and conda-forge have only 3.4, so it is unpacked from Debian 13's packages
- * into the tests' cache. apt gets lists of its own for that: the system's sources and packages stay as they are. Plain
- * JavaScript, as test/run.js is.
+ * into the tests' cache. apt gets lists of its own for that: the system's sources and packages stay as they are.
  */
-import { execFile } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
-import { condaFolder } from '../clients/programs.js';
-
-/** Holds `etcd`, `etcdctl` and `etcdutl`. */
-export const etcdFolder = join(dirname(condaFolder), 'etcd-3.5');
+import { etcdFolder } from './places.ts';
+import { run } from './run.ts';
 
 const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg';
-const run = promisify(execFile);
 
 /** Does nothing if it is there. Rejects where apt knows no Debian mirror. */
-export async function installEtcd() {
+export async function installEtcd(): Promise<void> {
   if (existsSync(etcdFolder)) return;
   const known = await run('apt-get', ['indextargets', '--no-release-info', '--format', '$(RELEASE) $(REPO_URI)']);
-  const [, mirror] = /^(?:bookworm|trixie) (\S+)$/m.exec(known.stdout) ?? [];
+  const [, mirror] = /^(?:bookworm|trixie) (\S+)$/m.exec(known) ?? [];
   if (mirror === undefined) throw new Error('apt knows no mirror of Debian 12 or 13');
   mkdirSync(dirname(etcdFolder), { recursive: true });
   const cwd = mkdtempSync(`${etcdFolder}-`);

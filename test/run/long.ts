@@ -1,0 +1,63 @@
+/** `npm run test:long [-- GROUP [OPTIONS]]`: what is too slow for every change. */
+import { randomInt } from 'node:crypto';
+import { Argument, Command } from 'commander';
+import { BUILD, runScript, say, testRun, VITEST } from './test-run.ts';
+
+interface Group {
+  readonly about: string;
+  readonly scripts: readonly (readonly string[])[];
+}
+
+const SIMULATOR = 'test/simulation/main.ts';
+const SIMULATIONS = [
+  { words: [], seeds: 5000 },
+  { words: ['--recovery'], seeds: 2000 },
+  { words: ['--forgetting'], seeds: 2000 },
+  { words: ['--leases'], seeds: 2000 },
+  { words: ['fleet'], seeds: 3000 },
+];
+const firstSeed = randomInt(1e6, 1e9);
+
+const groups: Readonly<Record<string, Group>> = {
+  seeds: {
+    about: 'fresh seeds in every simulation; --seeds N sets their number',
+    scripts: SIMULATIONS.map(({ words, seeds }) => [SIMULATOR, ...words, `--seed=${firstSeed}`, `--seeds=${seeds}`]),
+  },
+  controls: {
+    about: 'every simulation must find each of its deliberate bugs',
+    scripts: SIMULATIONS.map(({ words }) => [SIMULATOR, ...words, '--controls']),
+  },
+  'dead-ends': {
+    about: 'the remedies must lead out of each interrupted change; see its --help',
+    scripts: [['test/dead-ends/main.ts']],
+  },
+  platforms: {
+    about: 'Wine, an imitated Mac and an arm64 node; needs root and the set-up',
+    scripts: [[...VITEST, '--config=test/platforms/vitest.config.ts']],
+  },
+};
+
+const [chosen, ...options] = new Command('npm run test:long --')
+  .description('Runs the long tests. All of them together take many hours.')
+  .addArgument(new Argument('[group]', 'only this one').choices(Object.keys(groups)))
+  .argument('[options...]', "for the group's programs")
+  .passThroughOptions()
+  .addHelpText(
+    'after',
+    ['\nGroups:', ...Object.entries(groups).map(([name, { about }]) => `  ${name.padEnd(11)} ${about}`)].join('\n'),
+  )
+  .parse().args;
+
+await testRun(async () => {
+  if (!(await runScript(BUILD))) return false;
+  const scripts = Object.entries(groups).flatMap(([name, group]) => ((chosen ?? name) === name ? group.scripts : []));
+  const failed: string[] = [];
+  for (const script of scripts) {
+    const words = [...script, ...options];
+    say(`\n> ${words.join(' ')}`);
+    if (!(await runScript(words))) failed.push(words.join(' '));
+  }
+  for (const line of failed) say(`FAIL ${line}`);
+  say(`${scripts.length - failed.length} passed, ${failed.length} failed`);
+  return failed.length === 0;
+});

@@ -1,0 +1,38 @@
+/**
+ * `npm test`: the checks, the unit tests, the simulations' fixed samples and the main job. They need only what npm installs.
+ * `npm test -- FILE… [OPTIONS]` runs any test files, with vitest's options.
+ */
+import { mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { BUILD, isLinux, runScript, say, testRun, VITEST } from './test-run.ts';
+
+const ALL_BUT_SYSTEM = ['--project=!system', '--reporter=minimal', '--reporter=./test/count-reporter.ts'];
+const PERSONAL_VARIABLES = /^(XDG_\w+|SSH_\w+|SYNOD_STATE|(WAYLAND_)?DISPLAY|DBUS_\w+|\w+_proxy)$/i;
+
+/** No test can read or change the user's own settings, keys and clusters. */
+function withEmptyHome(): NodeJS.ProcessEnv {
+  const kept = Object.entries(process.env).filter(([name]) => !PERSONAL_VARIABLES.test(name));
+  return { ...Object.fromEntries(kept), HOME: mkdtempSync(join(tmpdir(), 'home-')) };
+}
+
+async function runAll(): Promise<boolean> {
+  say(
+    isLinux
+      ? 'Running checks, unit tests, simulations and a real cluster: a few minutes.'
+      : 'Nodes run only on Linux, so only the tests that just compute are run. Use WSL 2 or Linux for the rest.',
+  );
+  const env = withEmptyHome();
+  // Side by side, because each leaves a core idle at its start or end.
+  const [isChecked, isTested] = await Promise.all([
+    !isLinux || runScript(['test/check.ts'], env),
+    runScript([...VITEST, ...ALL_BUT_SYSTEM], env),
+  ]);
+  if (isTested && !isChecked) say('A check has failed: see FAIL above. "npm run check" repeats the checks.');
+  return isChecked && isTested;
+}
+
+const chosen = process.argv.slice(2);
+await testRun(
+  async () => (await runScript(BUILD)) && (chosen.length === 0 ? runAll() : runScript([...VITEST, ...chosen])),
+);

@@ -1,0 +1,12 @@
+/** A skipped test fails the run, because a missing program must not look like a pass. These are the exceptions. */
+
+/** The environment variable behind `--allow-skips`. */
+export const ALLOW_SKIPS = 'SYNOD_ALLOW_SKIPS';
+
+/** A test gives one of these to `skip`. No installation would help against them. */
+export const allowedSkips = {
+  otherChromium: 'the pictures were taken with another version of Chromium, which draws differently',
+  constantElections: 'this machine is too busy: the nodes held elections all the time',
+} as const;
+
+export const isAllowedSkip = (reason: string): boolean => Object.values<string>(allowedSkips).includes(reason);

@@ -1,0 +1,79 @@
+/** What the test commands share: a temporary folder, programs that run in it, and an end that leaves nothing behind. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { chmodSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { constants, tmpdir } from 'node:os';
+import { delimiter, join } from 'node:path';
+import { root } from '../fixtures/built.ts';
+import { findElectron } from '../setup/places.ts';
+import { newRunId, ownProcessesFromNow } from './process-marks.ts';
+
+/** The nodes' unix sockets lie deep below the run's folder, and their paths may have 107 bytes. */
+const LONGEST_PARENT_BYTES = 16;
+
+export const isLinux = process.platform === 'linux';
+export const say = (line: string): void => void process.stdout.write(`${line}\n`);
+
+let isInterrupted = false;
+
+/** Runs `tests`, which says whether all have passed. Then cleans up and exits, also after a signal. */
+export async function testRun(tests: () => Promise<boolean>): Promise<never> {
+  const interrupted = new Promise<number>((resolve) => {
+    const interrupt = (signal: keyof typeof constants.signals) => {
+      isInterrupted = true;
+      resolve(128 + constants.signals[signal]);
+    };
+    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, interrupt);
+    process.stdout.on('error', () => interrupt('SIGPIPE'));
+  });
+  const folder = makeFolder();
+  const cleanUp = isLinux ? startSweeper(folder) : async () => (rmSync(folder, { recursive: true, maxRetries: 3 }), 0);
+  const electron = findElectron();
+  Object.assign(process.env, {
+    TMPDIR: folder,
+    PATH: `${join(root, 'node_modules/.bin')}${delimiter}${process.env['PATH']}`,
+    ...(electron && { ELECTRON_OVERRIDE_DIST_PATH: electron }),
+  });
+  const exitCode = await Promise.race([interrupted, tests().then((hasPassed) => (hasPassed ? 0 : 1))]);
+  if (isInterrupted) say('\nInterrupted. Removing what the tests have started …');
+  process.exit(Math.max(exitCode, await cleanUp()));
+}
+
+function makeFolder(): string {
+  const preferred = realpathSync(tmpdir());
+  const parent = isLinux && Buffer.byteLength(preferred) > LONGEST_PARENT_BYTES ? realpathSync('/tmp') : preferred;
+  const folder = mkdtempSync(join(parent, 'sy-'));
+  // Root runs some programs as other users. They get what /tmp would give them.
+  if (process.getuid?.() === 0) chmodSync(folder, 0o1777);
+  return folder;
+}
+
+/** The returned function ends the run, and gives the sweeper's exit code. */
+function startSweeper(folder: string): () => Promise<number> {
+  const runId = newRunId();
+  const words = [join(import.meta.dirname, 'sweeper.ts'), String(runId), String(process.pid), folder];
+  // Detached, so that a signal for the whole process group spares it.
+  const sweeper = spawn(process.execPath, words, { detached: true, stdio: ['pipe', 'ignore', 'inherit'] });
+  const exited = once(sweeper, 'exit');
+  ownProcessesFromNow(runId);
+  return async () => {
+    sweeper.stdin.destroy();
+    await exited;
+    return sweeper.exitCode ?? 1;
+  };
+}
+
+/** Runs a script of this tree, and says whether it has succeeded. */
+export async function runScript(words: readonly string[], env = process.env): Promise<boolean> {
+  if (isInterrupted) return false;
+  const child = spawn(process.execPath, ['--disable-warning=ExperimentalWarning', ...words], {
+    cwd: root,
+    env,
+    stdio: ['ignore', 'inherit', 'inherit'],
+  });
+  await once(child, 'exit');
+  return child.exitCode === 0;
+}
+
+export const BUILD = ['electron/cli/launch.js', '--prepare-only'];
+export const VITEST = ['node_modules/vitest/vitest.mjs', 'run'];
