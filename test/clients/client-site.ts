@@ -34,7 +34,7 @@ export function programsIn(dir: string, { onTestFinished, onTestFailed }: TestCo
     write: (name: string, text: string) => writeFileSync(join(dir, name), text),
     output: () => output,
     start(command: string): ChildProcess {
-      const env = { PATH: `${join(condaFolder, 'bin')}:${process.env['PATH']}`, HOME: dir };
+      const env = { PATH: `${join(condaFolder, 'bin')}:${process.env['PATH']}`, HOME: dir, TMPDIR: dir };
       const child = spawn('sh', ['-c', `exec ${command}`], { cwd: dir, env });
       const closed = new Promise((resolve) => child.once('close', resolve));
       for (const stream of [child.stdout, child.stderr])

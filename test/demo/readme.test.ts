@@ -42,7 +42,7 @@ describe.runIf(isBuilt)("the manual's commands", () => {
   // The tutorial creates and destroys its cluster with the README's commands. Its other commands run while that cluster serves.
   const tutorial = commandsOf('docs/start/tutorial.md').filter((command) => !readme.includes(command));
   let home: string;
-  const environment = () => ({ PATH: `${home}/bin:${process.env['PATH']}`, HOME: home, LANG: 'C.UTF-8' });
+  const environment = () => ({ PATH: `${home}/bin:${process.env['PATH']}`, HOME: home, TMPDIR: home, LANG: 'C.UTF-8' });
 
   function run(line: string, env: NodeJS.ProcessEnv = {}) {
     const [program, ...words] = [...asOrdinaryUser('sh'), '-c', line] as [string, ...string[]];

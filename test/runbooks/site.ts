@@ -46,6 +46,7 @@ export class Site {
   readonly #env: NodeJS.ProcessEnv = {
     PATH: `${this.dir}/bin:${process.env['PATH']}`,
     HOME: this.dir,
+    TMPDIR: this.dir,
     LANG: 'C.UTF-8',
     NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'],
   };

@@ -26,6 +26,7 @@ export class DataCentre {
   readonly env: NodeJS.ProcessEnv = {
     PATH: `${this.dir}/bin:${process.env['PATH']}`,
     HOME: this.dir,
+    TMPDIR: this.dir,
     SYNOD_STATE: join(this.dir, 'state'),
     NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'],
   };
