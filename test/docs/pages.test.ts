@@ -10,7 +10,7 @@ const tree = TREES.flatMap((top) => [
   top,
   ...readdirSync(join(root, top), { recursive: true, encoding: 'utf8' }).map((path) => join(top, path)),
 ]);
-const pages = ['README.md', 'ARCHITECTURE.md', ...tree.filter((path) => /^docs\/.*\.md$/.test(path))];
+const pages = [...readdirSync(root), ...tree].filter((path) => /^(docs\/.*|[A-Z]+)\.md$/.test(path));
 
 const textOf = (path: string) => readFileSync(join(root, path), 'utf8');
 const withoutCode = (text: string) => text.replace(/^```.*?^```/gms, '');

@@ -1,4 +1,4 @@
-/** Where today's program differs from a release on purpose. The upgrade notes in docs/start/upgrading.md tell users. */
+/** Where today's program differs from a release on purpose. CHANGELOG.md tells users. */
 import type { RELEASES } from '../fixtures/released-bundle.ts';
 
 interface Deliberate {
