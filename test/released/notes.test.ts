@@ -1,18 +1,22 @@
 /**
- * The small notes on hosts, in the formats of ca067ff4. Most readers take a note that they cannot parse for a missing
- * one, so an upgrade would lose it in silence. Add notes here, and never change one.
+ * The small notes on hosts, in the formats of 0.2.0 unless a later release is named. Most readers take a note that they
+ * cannot parse for a missing one, so an upgrade would lose it in silence. Add notes here, and never change one.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, describe, expect, test } from 'vitest';
 import { alertSchema } from '../../cluster-node/alerts/alert.ts';
 import { backupNoteSchema } from '../../cluster-node/contract/backups.ts';
 import { keptDrivesSchema } from '../../cluster-node/hardware/known-drives.ts';
 import { TurnNote } from '../../cluster-node/maintenance/turn-note.ts';
 import { readDiskExits } from '../../cluster-node/recorder/disk-exits.ts';
+import { KnownDisks } from '../../cluster-node/runtime/members/known-disks.ts';
+import { Checksums } from '../../cluster-node/runtime/state/checksums.ts';
+import { LogNotes } from '../../cluster-node/runtime/state/log-notes.ts';
 import { readBirth } from '../../cluster-node/storage/birth.ts';
 import { parseKnownDisks, parseQuarantine } from '../../cluster-node/storage/notes.ts';
+import { refuseSuperseded, SupersededError } from '../../cluster-node/storage/superseded.ts';
 import { readDowntime } from '../../cluster-node/supervisor/downtime-note.ts';
 import { ownerIn } from '../../electron/engine/provision/record/lock-file.ts';
 
@@ -124,8 +128,11 @@ test('peers.json passes its checksum', () => {
   expect(parseKnownDisks(JSON.stringify({ disks, crc: 3_019_544_973 }))).toMatchObject(disks);
 });
 
-test('maintenance.json still holds its turn', () => {
-  const turn = { turnId: 'granted', nodeId: 'n-hwtmxjes', remainingMs: 60_000 };
+test.for([
+  ['0.2.0', {}],
+  ['0.3.0', { isStop: true }],
+] as const)('maintenance.json of %s still holds its turn', ([, added]) => {
+  const turn = { turnId: 'granted', nodeId: 'n-hwtmxjes', remainingMs: 60_000, ...added };
   const note = new TurnNote({
     kept: JSON.stringify({ atUnixMs: AT, turn, ended: ['over'] }),
     write: async () => {},
@@ -154,4 +161,44 @@ test('the lock of an operation names its owner', () => {
     token: 't',
   };
   expect(ownerIn(JSON.stringify({ ...lock, owner }))).toMatchObject(owner);
+});
+
+describe('0.3.0', () => {
+  const write = (name: string, content: string | Buffer) => writeFileSync(join(folder, name), content);
+  const logNotes = new LogNotes(folder, { warn: () => undefined });
+
+  test('an entry of alerts.json keeps its finding and cause', () => {
+    const added = { finding: 'noQuorum', cause: 'diskFull', recurredAtUnixMs: AT };
+    expect(alertSchema.parse({ ...notes['an entry of alerts.json']?.note, ...added })).toMatchObject(added);
+  });
+
+  test('differs-at and differs-from say where logs have parted', async () => {
+    write('differs-at', '17\n');
+    write('differs-from', '2 17\n3 19\n');
+    expect(await logNotes.readOddAt()).toBe(17);
+    expect(Object.fromEntries(await logNotes.readDiffering())).toEqual({ 2: 17, 3: 19 });
+  });
+
+  test('checksums reaches back before the snapshot', async () => {
+    write('checksums', Buffer.from('0000401bc5e8e2410000000000001c400000000000488f400000000000489f40', 'hex'));
+    const checksums = new Checksums();
+    checksums.begin(8, 2002, await logNotes.readChecksums());
+    expect(checksums.at(7)).toBe(1001);
+  });
+
+  test('known-disks.latest gives away an older copy of a disk', async () => {
+    write('peers.json', '{"disks":{"2":{"incarnation":"ce80f344d82599c2","syncedUpTo":28}},"crc":3405209901}\n');
+    write(
+      'known-disks.latest',
+      '{"disks":{"2":{"incarnation":"ce80f344d82599c2","syncedUpTo":40}},"crc":3784273737}\n',
+    );
+    const disks = await KnownDisks.open(folder, (error) => expect.unreachable(String(error)));
+    expect(disks.follow(2, 39)).not.toBeNull();
+    expect(disks.follow(2, 40)).toBeNull();
+  });
+
+  test('superseded keeps the node from starting', async () => {
+    write('superseded', `c-ywgtld73/2/${AT}\n`);
+    await expect(refuseSuperseded(folder, 'c-ywgtld73')).rejects.toThrow(SupersededError);
+  });
 });

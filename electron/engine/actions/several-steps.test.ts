@@ -102,6 +102,13 @@ it('the same action shows and does only what an interrupted one has left, and al
   expect((await act(restart)).outcome).toBe('One. Two. Three.');
 });
 
+it('an action continues after the progress that 0.3.0 stores', async () => {
+  const { parts, act, nodes } = setUp(['One.', 'Two.', 'Three.']);
+  const done = ['["Act",[{"host":"host-2","what":"act"}]]'];
+  parts.store.putDocument('actionProgress', clusterId, { title: 'Restart node-2', done, atUnixMs: nodes.nowUnixMs });
+  expect((await act(restart)).outcome).toBe('Two. Three.');
+});
+
 it('an interrupted action begins anew after another operation', async () => {
   const { act } = await interrupted();
   await act({ kind: 'nodeStart', clusterId, nodeId: nodeIdOf(2) });

@@ -1,0 +1,13 @@
+import type { TLSSocket } from 'node:tls';
+import { expect, test } from 'vitest';
+import { releaseAt, releaseOffer } from './release.ts';
+
+// Otherwise a mixed cluster would agree on an older handshake, and still pass its tests.
+test.for([
+  ['0.1.1', ['synod/2'], 'administration'],
+  ['0.2.0', ['synod/4', 'synod/3', 'synod/2'], 'snapshotsByBytes'],
+  ['0.3.0', ['synod/5', 'synod/4', 'synod/3', 'synod/2'], 'logReports'],
+] as const)('agrees with a node of %s on the newest that it offers', ([, offered, release]) => {
+  const alpnProtocol = releaseOffer.ALPNProtocols.find((own) => offered.some((one) => one === own));
+  expect(releaseAt({ alpnProtocol } as TLSSocket)).toBe(release);
+});
