@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { builtCommand } from '../fixtures/built.ts';
 import { copyWithSmallRuntime, lightCommand } from '../fixtures/light.ts';
-import { releasedCommand, hasReleased, PREVIOUS_RELEASE } from '../fixtures/released-bundle.ts';
+import { COMMIT_OF, releasedCommand, hasReleased, PREVIOUS_RELEASE } from '../fixtures/released-bundle.ts';
 import { filledIn } from '../released/calls.ts';
 import { prepareFiles } from '../released/prepare.ts';
 import { Synod } from '../released/synod.ts';
@@ -29,6 +29,9 @@ backups:
   encrypt-to: [{recipient}]
   to: {folder}
 `;
+
+/** The first release that has all of the commands below, and the latest. */
+const STORING = [COMMIT_OF['0.2.0'], PREVIOUS_RELEASE];
 
 const WRITES = [
   'host label host-1 rack=r1',
@@ -83,7 +86,7 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
   }
 
   afterAll(async () => {
-    for (const state of ['state', 'previous/state'])
+    for (const state of ['state', ...STORING.map((release) => `${release}/state`)])
       if (existsSync(join(place, state, 'lab'))) await run('lab down --yes', undefined, state);
     rmSync(place, { recursive: true });
   }, 60_000);
@@ -124,48 +127,64 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
     expect(await run('kv get config/since', undefined, 'before')).toContain(btoa('upgrade'));
   });
 
-  test('reads all that the release before has stored, and replaces its nodes in turn', {
-    timeout: 300_000,
-  }, async () => {
-    const folder = join(place, 'previous');
-    // The tests above have upgraded hosts with the real runtime.
-    const light = copyWithSmallRuntime(join(previous, '../..'), join(folder, 'dist'));
-    writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
+  test('continues a restore in which the release before was killed', { timeout: 300_000 }, async () => {
+    const restore = `cluster restore ${join(place, 'orders.backup')} --into orders --yes`;
+    const killed = startSynod(['--state', join(place, 'before'), '--json', ...restore.split(' ')], {}, previous);
+    killed.process.stderr?.on('data', () => killed.said().includes('Stop node') && killed.process.kill('SIGKILL'));
+    await killed.exited;
+    const today = (line: string) => run(line, undefined, 'before');
+    expect(await today('cluster status orders'), killed.said()).toContain('"kind":"continueChange"');
+    await today(restore);
+    expect(JSON.parse(await today('kv list --flat'))).toMatchObject({ entries: [{ key: 'config/limits' }] });
     await run('lab down --yes');
-    await run('lab up --hosts 3', releasedCommand(), 'previous/state');
-    const values = { folder, recipient: await prepareFiles(folder) };
-    writeFileSync(join(folder, 'shop.yaml'), filledIn(SHOP, values));
-    writeFileSync(join(folder, 'short.yaml'), 'name: short\nsteps:\n - wait: 100 ms\n');
-    const reads = READS.map((line) => filledIn(line, values));
-    const readAll = async (call: Call) => {
-      const results: Record<string, object> = {};
-      for (const line of reads) results[line] = await call(line);
-      return results;
-    };
-
-    const stored = await withConsole(light, folder, async (call) => {
-      for (const line of WRITES) await call(line);
-      writeFileSync(join(folder, 'written.yaml'), filledIn('{text}', await call('cluster file shop')));
-      return readAll(call);
-    });
-
-    await withConsole(lightCommand, folder, async (call) => {
-      expect(await readAll(call)).toMatchObject(stored);
-      expect(await call('cluster apply shop --yes')).toMatchObject({ operation: { state: 'succeeded' } });
-      expect(await readAll(call)).toMatchObject(stored);
-      expect(await call('kv get config/limits')).toMatchObject({ found: { value: btoa(VALUE) } });
-      expect(await call('auth status')).toMatchObject({ users: [{ name: 'app' }] });
-      expect(await call('alert list shop')).toMatchObject({ silences: [{ host: null }] });
-      // Exit code 0 says that there is nothing to do.
-      await call('cluster plan --file shop.yaml');
-      await call('cluster plan --file written.yaml');
-      expect(await call('kv import shop.json --yes')).toMatchObject({ tallies: { same: 1 } });
-      const scheduled = filledIn('{backups.0.path}', await call(`backup list --from ${folder}`));
-      await call(`backup verify ${scheduled} --identity age.key`);
-      await call('cluster undo-restore shop --yes');
-      await call('kv get config/set-aside');
-    });
   });
+
+  test.for(STORING)(
+    'reads all that %s has stored, and replaces its nodes in turn',
+    {
+      timeout: 300_000,
+    },
+    async (release) => {
+      const folder = join(place, release);
+      // The tests above have upgraded hosts with the real runtime.
+      const light = copyWithSmallRuntime(join(releasedCommand(release), '../..'), join(folder, 'dist'));
+      writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
+      await run('lab up --hosts 3', releasedCommand(), `${release}/state`);
+      const values = { folder, recipient: await prepareFiles(folder) };
+      writeFileSync(join(folder, 'shop.yaml'), filledIn(SHOP, values));
+      writeFileSync(join(folder, 'short.yaml'), 'name: short\nsteps:\n - wait: 100 ms\n');
+      const reads = READS.map((line) => filledIn(line, values));
+      const readAll = async (call: Call) => {
+        const results: Record<string, object> = {};
+        for (const line of reads) results[line] = await call(line);
+        return results;
+      };
+
+      const stored = await withConsole(light, folder, async (call) => {
+        for (const line of WRITES) await call(line);
+        writeFileSync(join(folder, 'written.yaml'), filledIn('{text}', await call('cluster file shop')));
+        return readAll(call);
+      });
+
+      await withConsole(lightCommand, folder, async (call) => {
+        expect(await readAll(call)).toMatchObject(stored);
+        expect(await call('cluster apply shop --yes')).toMatchObject({ operation: { state: 'succeeded' } });
+        expect(await readAll(call)).toMatchObject(stored);
+        expect(await call('kv get config/limits')).toMatchObject({ found: { value: btoa(VALUE) } });
+        expect(await call('auth status')).toMatchObject({ users: [{ name: 'app' }] });
+        expect(await call('alert list shop')).toMatchObject({ silences: [{ host: null }] });
+        // Exit code 0 says that there is nothing to do.
+        await call('cluster plan --file shop.yaml');
+        await call('cluster plan --file written.yaml');
+        expect(await call('kv import shop.json --yes')).toMatchObject({ tallies: { same: 1 } });
+        const scheduled = filledIn('{backups.0.path}', await call(`backup list --from ${folder}`));
+        await call(`backup verify ${scheduled} --identity age.key`);
+        await call('cluster undo-restore shop --yes');
+        await call('kv get config/set-aside');
+        await call('lab down --yes');
+      });
+    },
+  );
 });
 
 /** Returns the result of a command, which must succeed. */

@@ -20,7 +20,7 @@ import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
 import type { LabState } from '../../electron/engine/lab/lab-state.ts';
 import { freePorts } from '../fixtures/free-ports.ts';
 import { slowTimeouts } from '../fixtures/light.ts';
-import { releasedBundle, hasReleased, RELEASES } from '../fixtures/released-bundle.ts';
+import { releasedBundle, hasReleased, COMMIT_OF } from '../fixtures/released-bundle.ts';
 import { until } from '../fixtures/until.ts';
 import {
   buildResources,
@@ -81,7 +81,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
   beforeAll(async () => {
     const dist = join(labDir, 'dist');
     resources = withSmallRuntime(await buildResources(dist), dist);
-    earlierBundle = releasedBundle(RELEASES[1]);
+    earlierBundle = releasedBundle(COMMIT_OF['0.1.1']);
     const server = { execPath: process.execPath, script: resources.labServerPath ?? '' };
     lab = await labUp({ root: labRootFor(labDir), hosts: 3, server });
     under = await startEngine(

@@ -88,33 +88,36 @@ it.runIf(hasReleased())(
   },
 );
 
-it.runIf(hasReleased())('each node leads the others, while those of the release before are replaced', async () => {
-  cluster = await createTestCluster(3);
-  const mixed = cluster;
-  const released = releasedBundle(PREVIOUS_RELEASE);
-  for (const node of mixed.nodes) node.start(node.configPath, released);
-  const acknowledged = new Map<string, string>();
-  for (const [at, upgraded] of mixed.nodes.slice(0, 2).entries()) {
-    await mixed.level();
-    await upgraded.kill();
-    upgraded.start();
-    await mixed.level();
-    for (const node of mixed.nodes) {
-      await until(`${node.member.name} to lead`, async () => {
-        const leader = await mixed.leader();
-        if (leader === node) return true;
-        await leader.admin('transferLeadership', { target: node.member.memberSlot, timeoutMs: 2000 });
-        return false;
-      });
-      const key = `${at}/${node.member.name}`;
-      const client = mixed.client(upgraded);
-      await client.put(key, 'kept', 30_000).finally(() => client.close());
-      acknowledged.set(key, 'kept');
+it.runIf(hasReleased()).for([BEFORE_LOG_REPORTS, PREVIOUS_RELEASE])(
+  'each node leads while those of %s are replaced',
+  async (release) => {
+    cluster = await createTestCluster(3);
+    const mixed = cluster;
+    const released = releasedBundle(release);
+    for (const node of mixed.nodes) node.start(node.configPath, released);
+    const acknowledged = new Map<string, string>();
+    for (const [at, upgraded] of mixed.nodes.slice(0, 2).entries()) {
+      await mixed.level();
+      await upgraded.kill();
+      upgraded.start();
+      await mixed.level();
+      for (const node of mixed.nodes) {
+        await until(`${node.member.name} to lead`, async () => {
+          const leader = await mixed.leader();
+          if (leader === node) return true;
+          await leader.admin('transferLeadership', { target: node.member.memberSlot, timeoutMs: 2000 });
+          return false;
+        });
+        const key = `${at}/${node.member.name}`;
+        const client = mixed.client(upgraded);
+        await client.put(key, 'kept', 30_000).finally(() => client.close());
+        acknowledged.set(key, 'kept');
+      }
+      expect((await mixed.level()).flatMap(({ activeAlarms }) => activeAlarms)).toEqual([]);
+      for (const node of mixed.nodes) expect(await mixed.missingWrites(node, acknowledged)).toEqual([]);
     }
-    expect((await mixed.level()).flatMap(({ activeAlarms }) => activeAlarms)).toEqual([]);
-    for (const node of mixed.nodes) expect(await mixed.missingWrites(node, acknowledged)).toEqual([]);
-  }
-});
+  },
+);
 
 /** Everybody accepts writes whose acceptance the leader never hears of; then all are killed. */
 async function leaveUndecided(of: TestCluster): Promise<void> {

@@ -1,6 +1,6 @@
 /**
  * Records what releases answer to calls.txt: `node test/released/main.ts [RELEASE…]`, by default all of them. Each is
- * built from the repository's history. To add a release, add its commit to RELEASES and calls for its new commands.
+ * built from the repository's history. To add a release, add its commit to COMMIT_OF and calls for its new commands.
  */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';

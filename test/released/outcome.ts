@@ -6,6 +6,8 @@ import type { Played } from './play.ts';
 const CLOSED = /(^|\.)(adopted|kind|state|result|verdict|standing|lifecycle|place|transport|origin|change|source)$/;
 /** Those of them that depend on what happened to the cluster meanwhile, in a call that is marked as measured. */
 const MEASURED = /\[\]|(verdict|judgement\.state|(link|incident|value)\.kind)$/;
+/** Fields that are there only while this computer is short of something. */
+const UNDER_LOAD = /\.(health\.overload|reasons\[\]\.figure)$/;
 /** Objects whose keys are data, such as ids. */
 const MAPS = /(^|\.)(series|dataFolders)$/;
 
@@ -44,6 +46,8 @@ function isFixed(path: string, call: Call): boolean {
   if (path === 'ok') return !call.marks.includes('judges');
   // In `demo`, it is the state folder. The state of a step depends on timing.
   if (path === 'state' || path.endsWith('steps[].state')) return false;
+  // It may be the hash of a backup.
+  if (path.endsWith('consent.source')) return false;
   return CLOSED.test(path) && !(measures(call) && MEASURED.test(path));
 }
 
@@ -78,6 +82,6 @@ export function breaksOf(then: Outcome, today: Outcome, call: Call): string[] {
 function isExpected(path: string, { fields }: Outcome, isMeasured: boolean): boolean {
   const [, parent, last = ''] = /^(.*)(\[\]|\.[^.[]+)$/.exec(path) ?? [];
   if (parent === undefined) return true;
-  if (isMeasured && (last === '[]' || last === '.*')) return false;
+  if (isMeasured && (last === '[]' || last === '.*' || UNDER_LOAD.test(path))) return false;
   return fields[parent]?.includes(last === '[]' ? 'list' : 'object') ?? false;
 }

@@ -1,9 +1,10 @@
 /** The recordings themselves, and what can be compared with them without running a command. */
+import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { describe, expect, test } from 'vitest';
 import { createProgram } from '../../electron/cli/program.ts';
 import { contract } from '../../electron/contract/contract.ts';
-import { RELEASES } from '../fixtures/released-bundle.ts';
+import { COMMIT_OF, RELEASES } from '../fixtures/released-bundle.ts';
 import { type Call, readCalls } from './calls.ts';
 import { breaksOf, outcomeOf } from './outcome.ts';
 import { readRecording } from './recordings.ts';
@@ -40,6 +41,21 @@ describe.for(RELEASES)('%s', (release) => {
     const commands = surface.filter((entry) => /^synod( [a-z][a-z-]*)+$/.test(entry));
     const lines = calls.map(({ words }) => `synod ${words.join(' ')} `);
     expect(commands.filter((command) => !lines.some((line) => line.startsWith(`${command} `)))).toEqual([]);
+  });
+});
+
+describe("this tree's version", () => {
+  const read = (name: string) => readFileSync(new URL(`../../${name}`, import.meta.url), 'utf8');
+  const { version } = JSON.parse(read('package.json')) as { version: string };
+  const versions = [...Object.keys(COMMIT_OF), version];
+
+  test('is above every released one', () => {
+    expect(version).toMatch(/^\d+\.\d+\.\d+$/);
+    expect(versions).toEqual([...new Set(versions)].sort(new Intl.Collator('en', { numeric: true }).compare));
+  });
+
+  test('heads the changelog, and the released ones follow', () => {
+    expect(read('CHANGELOG.md').match(/(?<=^## )\S+/gm)).toEqual(versions.toReversed());
   });
 });
 
