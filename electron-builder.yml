@@ -26,6 +26,10 @@ extraResources:
     to: synod/simulator
   - from: dist/build.json
     to: synod/build.json
+  - from: dist/NOTICES.txt
+    to: synod/NOTICES.txt
+  - from: LICENSE
+    to: synod/LICENSE
   - from: electron
     to: synod/electron
     filter: [cli/*.js, build/installed.js, build/sources.js]
@@ -79,6 +83,7 @@ deb:
     - dist/cli/completion.bash=/usr/share/bash-completion/completions/synod
     - dist/cli/completion.fish=/usr/share/fish/vendor_completions.d/synod.fish
     - dist/cli/completion.zsh=/usr/share/zsh/vendor-completions/_synod
+    - dist/NOTICES.txt=/usr/share/doc/synod/copyright
 rpm:
   packageName: synod
   afterInstall: electron/desktop/resources/after-install.sh

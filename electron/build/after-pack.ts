@@ -2,7 +2,7 @@
  * electron-builder's hook, before signing: puts the Node runtimes into the application. A package without them could
  * provision no host without a network, so the build fails instead.
  */
-import { chmodSync, copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type AfterPackContext, Arch } from 'electron-builder';
@@ -16,7 +16,10 @@ export default async function afterPack(context: AfterPackContext): Promise<void
   const { appOutDir, electronPlatformName: platform, packager } = context;
   const architecture = Arch[context.arch];
   if (platform === 'linux') await refuseOtherElectron(join(appOutDir, 'synod'), architecture);
-  const distDir = join(packager.getResourcesDir(appOutDir), 'synod');
+  const resources = packager.getResourcesDir(appOutDir);
+  const given = packager.config.electronDist;
+  keepElectronLicences(platform === 'darwin' ? resources : appOutDir, typeof given === 'string' ? given : null);
+  const distDir = join(resources, 'synod');
   await addRuntimes(distDir, { platform, architecture });
   // For the launcher of the command line.
   writeFileSync(join(distDir, 'package.json'), JSON.stringify({ type: 'module', version: packager.appInfo.version }));
@@ -38,6 +41,20 @@ export async function addRuntimes(distDir: string, target: { platform: string; a
       source,
       isHostsRuntime && machine === architecture ? ownNode : join(distDir, 'hosts', name, 'bin/node'),
     );
+  }
+}
+
+/**
+ * electron-builder says nothing if these files are missing. For a Mac it leaves them behind if `electronDist` is a folder,
+ * of which it copies only Electron.app.
+ */
+export function keepElectronLicences(folder: string, electronDist: string | null): void {
+  const names = { LICENSE: 'LICENSE.electron.txt', 'LICENSES.chromium.html': 'LICENSES.chromium.html' };
+  for (const [original, packed] of Object.entries(names)) {
+    if (existsSync(join(folder, packed))) continue;
+    if (electronDist === null || !existsSync(join(electronDist, original)))
+      throw new Error(`This Electron lacks its file ${original}. Build with one from the Electron project.`);
+    copyFileSync(join(electronDist, original), join(folder, packed));
   }
 }
 

@@ -9,6 +9,7 @@
  *   simulator/drill.js      the simulator, which predicts the result of a drill
  *   desktop/                main, engine and preload of the Electron shell
  *   app/                    the renderer
+ *   NOTICES.txt             the licences of Synod and of all that it ships
  *   build.json              what was built: the same for the same sources, wherever and whenever
  */
 import { execFileSync } from 'node:child_process';
@@ -16,15 +17,21 @@ import { createHash } from 'node:crypto';
 import { copyFileSync, cpSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type BuildOptions, build } from 'esbuild';
+import { type BuildOptions, build, type OutputFile } from 'esbuild';
 import { clusterFileJsonSchema } from '../contract/cluster-file-format.ts';
+import { NOTICES_FILE, NOTICES_MODULE } from '../contract/notices.ts';
 import { withLoader } from './node-program.ts';
+import { bundledByEsbuild, bundledByVite } from './notices/bundled-files.ts';
+import { collectNotices, formatNotices } from './notices/notices.ts';
 import { refuseTestCode } from './refuse-test-code.ts';
 import { freshnessFile, sourcesDigest } from './sources.js';
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const dist = join(root, 'dist');
 const packageJson = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
+const hasRenderer = !process.argv.includes('--no-renderer');
+/** The files that have gone into any bundle. */
+const bundled: string[] = [];
 
 interface BuildRecord {
   readonly version: string;
@@ -82,12 +89,18 @@ const nodeProgram: BuildOptions = {
   supported: { 'dynamic-import': false },
 };
 
+async function bundle(options: BuildOptions): Promise<OutputFile[]> {
+  const { metafile, outputFiles = [] } = await build({ ...options, metafile: true });
+  bundled.push(...bundledByEsbuild(metafile, root));
+  return outputFiles;
+}
+
 /**
  * esbuild leaves other characters in comments and patterns. With a single one, V8 keeps the whole file in two bytes a
  * character, and an agent's start takes a fifth longer.
  */
 async function buildInAscii(options: BuildOptions, wrap = async (text: string) => text): Promise<void> {
-  const { outputFiles } = await build({ ...options, write: false });
+  const outputFiles = await bundle({ ...options, write: false });
   const escape = (unit: string) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
   for (const { path, text } of outputFiles) {
     mkdirSync(dirname(path), { recursive: true });
@@ -99,12 +112,12 @@ async function buildProcesses(): Promise<void> {
   await Promise.all([
     buildInAscii(nodeProgram, (text) => withLoader(text, shared)),
     buildInAscii(commandLine),
-    build(esm('electron/engine/lab/server-main.ts', 'dist/lab/server.js')),
-    build(esm('electron/engine/telemetry/store/thread-main.ts', 'dist/history/thread.js')),
-    build(esm('electron/simulator/main.ts', 'dist/simulator/drill.js')),
-    build(esm('electron/desktop/main.ts', 'dist/desktop/main.js')),
-    build(esm('electron/desktop/engine-process.ts', 'dist/desktop/engine.js')),
-    build(cjs('electron/desktop/preload.ts', 'dist/desktop/preload.cjs')),
+    bundle(esm('electron/engine/lab/server-main.ts', 'dist/lab/server.js')),
+    bundle(esm('electron/engine/telemetry/store/thread-main.ts', 'dist/history/thread.js')),
+    bundle(esm('electron/simulator/main.ts', 'dist/simulator/drill.js')),
+    bundle(esm('electron/desktop/main.ts', 'dist/desktop/main.js')),
+    bundle(esm('electron/desktop/engine-process.ts', 'dist/desktop/engine.js')),
+    bundle(cjs('electron/desktop/preload.ts', 'dist/desktop/preload.cjs')),
   ]);
   copyFileSync(join(root, 'electron/desktop/resources/icon.png'), join(dist, 'desktop/icon.png'));
   cpSync(join(root, 'docs/runbooks'), join(dist, 'cli/runbooks'), { recursive: true });
@@ -123,7 +136,14 @@ async function buildRenderer(): Promise<void> {
   // With any other value, such as a test runner's, Vite bundles the development build of React.
   process.env['NODE_ENV'] = 'production';
   const { build: viteBuild } = await import('vite');
-  await viteBuild({ configFile: join(root, 'app/vite.config.ts'), logLevel: 'warn' });
+  const plugins = [bundledByVite((files) => bundled.push(...files))];
+  await viteBuild({ configFile: join(root, 'app/vite.config.ts'), logLevel: 'warn', plugins });
+}
+
+function writeNotices(): void {
+  const notices = collectNotices(bundled, root, packageJson.version);
+  writeFileSync(join(dist, NOTICES_FILE), formatNotices(notices));
+  if (hasRenderer) writeFileSync(join(dist, 'app', NOTICES_MODULE), `export default ${JSON.stringify(notices)};\n`);
 }
 
 function recordBuild(): void {
@@ -144,6 +164,8 @@ for (const part of [freshnessFile(root), join(dist, 'build.json'), join(dist, 'c
   rmSync(part, { recursive: true, force: true });
 await buildProcesses();
 writeCompletions();
-if (!process.argv.includes('--no-renderer')) await buildRenderer();
+if (hasRenderer) await buildRenderer();
+writeNotices();
 recordBuild();
-writeFileSync(freshnessFile(root), sources);
+// Otherwise an earlier renderer could be packed with notices that leave it out.
+if (hasRenderer) writeFileSync(freshnessFile(root), sources);

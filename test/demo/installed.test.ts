@@ -14,6 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { linkedInto } from '../desktop/ordinary-user.ts';
+import { expectLicences } from '../packaging/licences.ts';
 import { emptyHome, type Installation, noNamespaces } from './installation.ts';
 import { isBuilt, root } from './synod.ts';
 
@@ -80,6 +81,7 @@ describe.runIf(obstacle === '')('installed with npm', () => {
       async () => void (await place.npm(['install', '-g', join(packed, file)])),
       place.home,
     );
+    expectLicences(join(place.home, 'npm/lib/node_modules/synod'), 'dist/NOTICES.txt');
     expect(await place.shell('synod --version')).toMatchObject({ code: 0 });
     const demo = await place.shell('synod demo --once --json --headless');
     expect(demo.code, demo.stderr).toBe(0);

@@ -4,7 +4,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { listPackage } from '@electron/asar';
@@ -12,10 +12,12 @@ import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { hostRuntimes } from '../../electron/engine/computer/host-runtime.ts';
 import { sha256OfFile } from '../../electron/engine/ssh/upload.ts';
 import { root } from '../fixtures/built.ts';
+import { expectLicences } from '../packaging/licences.ts';
 import { NODE_FOR_WINDOWS, underWine } from './wine.ts';
 
 /** The mark before the fuses, their format, their number, and the fuses. */
 const ELECTRON = 'dL7pKGdnNz796PbbjQWNKmHXBZaB9tsX\x01\x0810110001';
+const ELECTRON_LICENCES = ['LICENSE.electron.txt', 'LICENSES.chromium.html'];
 /** Needs the launcher, the engine, and a second process of the application's Node. */
 const SIMULATE = ['drill', 'simulate', 'chain', '--seed', '1'];
 
@@ -43,6 +45,7 @@ function build(claimed: Pick<NodeJS.Process, 'platform' | 'arch' | 'execPath'>, 
   const hookFile = join(root, 'node_modules/.synod-after-pack.mjs');
   writeFileSync(hookFile, hook);
   onTestFinished(() => rmSync(hookFile));
+  for (const name of ['LICENSE', 'LICENSES.chromium.html']) write(`${claimed.platform}/${name}`, name);
   const standIns = [`-c.afterPack=${hookFile}`, `-c.electronDist=${join(folder, claimed.platform)}`];
   execFileSync(process.execPath, ['electron/build/package.ts', ...options, `--${claimed.arch}`, ...standIns], {
     cwd: root,
@@ -54,6 +57,7 @@ function build(claimed: Pick<NodeJS.Process, 'platform' | 'arch' | 'execPath'>, 
 async function expectWindowAndRuntimes(resources: string): Promise<void> {
   const files = listPackage(join(resources, 'app.asar'), { isPack: false });
   expect(files).toEqual(expect.arrayContaining(['/dist/desktop/main.js', '/dist/app/index.html']));
+  expectLicences(join(resources, 'synod'));
   for (const { name, sha256 } of Object.values(hostRuntimes))
     expect(await sha256OfFile(join(resources, 'synod/hosts', name, 'bin/node'))).toBe(sha256);
 }
@@ -72,6 +76,7 @@ it('the application for a Mac has the window, its links, the runtimes for hosts 
 
   const contents = join(folder, 'out/mac-arm64/Synod.app/Contents');
   await expectWindowAndRuntimes(join(contents, 'Resources'));
+  expect(readdirSync(join(contents, 'Resources'))).toEqual(expect.arrayContaining(ELECTRON_LICENCES));
   expect(existsSync(join(contents, 'MacOS/Synod'))).toBe(true);
   expect(readFileSync(join(contents, 'Info.plist'), 'utf8')).toMatch(/URLSchemes<\/key>\s*<array>\s*<string>synod</);
   expect(readFileSync(`${codesign}.asked`, 'utf8')).toMatch(/^--sign - .*Synod\.app$/m);
@@ -93,6 +98,7 @@ it('the application for Windows has them too, and its synod.cmd runs in Program 
   onTestFinished(() => computer.close());
 
   await expectWindowAndRuntimes(join(application, 'resources'));
+  expect(readdirSync(application)).toEqual(expect.arrayContaining(ELECTRON_LICENCES));
   expect(existsSync(join(application, 'Synod.exe'))).toBe(true);
   const { child, stdout, stderr } = computer.start(SIMULATE);
   await once(child, 'close');

@@ -1,0 +1,37 @@
+/** Which files a bundler has put into its output, as absolute paths. A package.json stands for a whole package. */
+import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import type { Metafile } from 'esbuild';
+import type { Plugin } from 'vite';
+import { manifestOf } from './packages.ts';
+
+export function bundledByEsbuild(metafile: Metafile, root: string): string[] {
+  const inputs = Object.values(metafile.outputs).flatMap((output) => Object.entries(output.inputs));
+  const files = inputs.filter(([, input]) => input.bytesInOutput > 0).map(([path]) => resolve(root, path));
+  // It adds helpers of its own.
+  return [...files, manifestOf('esbuild', root)];
+}
+
+/** Vite's `build.license` would miss fonts, imported style sheets, the bundler's helpers and NOTICE files. */
+export function bundledByVite(report: (files: readonly string[]) => void): Plugin {
+  return {
+    name: 'bundled-files',
+    generateBundle(_options, bundle) {
+      const { root } = this.environment.config;
+      for (const output of Object.values(bundle)) {
+        if (output.type === 'asset') report(output.originalFileNames.map((path) => resolve(root, path)));
+        else report(output.moduleIds.flatMap((id) => filesOfModule(id, root)));
+      }
+    },
+  };
+}
+
+function filesOfModule(id: string, root: string): string[] {
+  // A helper that is named after its package, such as "\0rolldown/runtime.js".
+  if (id.startsWith('\0')) return [manifestOf(id.slice(1), root)];
+  const file = resolve(id.replace(/\?.*/, ''));
+  if (!file.endsWith('.css')) return [file];
+  // These are replaced by their text before the bundler sees them.
+  const imports = readFileSync(file, 'utf8').match(/(?<=^@(?:import|plugin) ["'])[^."'][^"']*/gm) ?? [];
+  return [file, ...imports.map((specifier) => manifestOf(specifier, file))];
+}

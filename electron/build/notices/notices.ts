@@ -1,0 +1,48 @@
+/** The notices that go with every copy of Synod: of the bundled packages, and of what ships without a bundler's knowledge. */
+import { globSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { Notice, Notices } from '../../contract/notices.ts';
+import { HOST_RUNTIME_VERSION } from '../../engine/computer/host-runtime.ts';
+import { copyrightComments, manifestOf, packageNotices, readText } from './packages.ts';
+
+/** A copy of the runtime's LICENSE, because npm installs the runtime only on Linux. */
+export const NODE_LICENCE = join(import.meta.dirname, `node-${HOST_RUNTIME_VERSION}.txt`);
+
+export function collectNotices(bundled: readonly string[], root: string, version: string): Notices {
+  return {
+    own: { name: 'Synod', version, licence: 'Apache-2.0', text: readText(join(root, 'LICENSE')) },
+    others: [
+      electronNotice(root),
+      { name: 'Node.js', version: HOST_RUNTIME_VERSION, licence: 'MIT and others', text: readText(NODE_LICENCE) },
+      protocolNotice(root),
+      ...packageNotices(bundled, root),
+    ],
+  };
+}
+
+/** Without a version: a package can be built with another Electron than npm's. */
+function electronNotice(root: string): Notice {
+  const text = [
+    'Only the desktop packages contain Electron. The licences of Chromium and of its',
+    'parts are in LICENSES.chromium.html beside the program; on a Mac, in',
+    'Synod.app/Contents/Resources.',
+    '',
+    readText(join(dirname(manifestOf('electron', root)), 'LICENSE')),
+  ].join('\n');
+  return { name: 'Electron and Chromium', licence: 'MIT and others', text };
+}
+
+/** The code that is generated from these files has lost their comments. */
+function protocolNotice(root: string): Notice {
+  const files = globSync('cluster-node/contract/etcd/proto/*.proto', { cwd: root }).map((file) => join(root, file));
+  const text = copyrightComments(files.sort()).join('\n\n');
+  return { name: 'Protocol files of etcd and gRPC', licence: 'Apache-2.0', text };
+}
+
+export function formatNotices({ own, others }: Notices): string {
+  const rule = '='.repeat(80);
+  const sections = [own, ...others].map(({ name, version, licence, text }) =>
+    [rule, version === undefined ? name : `${name} ${version}`, `Licence: ${licence}`, rule, '', text].join('\n'),
+  );
+  return `The licence of Synod, and those of the software and fonts that come with it.\n\n${sections.join('\n\n')}\n`;
+}

@@ -1,0 +1,20 @@
+/** The licences of Synod and of everything that it ships. The build writes them, and the About screen shows them. */
+
+export interface Notice {
+  readonly name: string;
+  readonly version?: string;
+  /** An SPDX expression, or words where there is none. */
+  readonly licence: string;
+  readonly text: string;
+}
+
+export interface Notices {
+  readonly own: Notice;
+  readonly others: readonly Notice[];
+}
+
+/** In `dist/`, and in `resources/synod` of a desktop package. */
+export const NOTICES_FILE = 'NOTICES.txt';
+
+/** Beside the renderer's page; its default export is `Notices`. A module, because the desktop's page may fetch nothing. */
+export const NOTICES_MODULE = 'notices.js';
