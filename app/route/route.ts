@@ -28,7 +28,7 @@ export const hostTabs = ['overview', 'hardware', 'journal', 'setup'] as const;
 export type HostTab = (typeof hostTabs)[number];
 
 /** Screens without a subject: their address is their name. */
-const plainScreens = ['fleet', 'audit', 'settings', 'gallery', 'bundle'] as const;
+const plainScreens = ['fleet', 'audit', 'settings', 'about', 'gallery', 'bundle'] as const;
 
 export type Route =
   | { readonly screen: (typeof plainScreens)[number] }

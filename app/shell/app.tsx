@@ -5,6 +5,7 @@ import { RecoveryDialog } from '../actions/recovery/recovery-dialog.tsx';
 import { fleet } from '../live/fleet.ts';
 import { type Route } from '../route/route.ts';
 import { moveTo, useRoute } from '../route/router.ts';
+import { AboutScreen } from '../screens/about/about-screen.tsx';
 import { AuditScreen } from '../screens/audit/audit-screen.tsx';
 import { ClusterScreen } from '../screens/cluster/cluster-screen.tsx';
 import { FleetScreen } from '../screens/fleet/fleet-screen.tsx';
@@ -24,7 +25,7 @@ import { usePageTitle } from './page-title.ts';
 import { Prompts } from './prompt-dialog.tsx';
 import { Sidebar } from './sidebar.tsx';
 
-/** Loaded lazily, because only developers of the console use it. */
+/** For developers of the console, who type its address. Nothing links to it. */
 const GalleryScreen = lazy(async () => ({
   default: (await import('../screens/gallery/gallery-screen.tsx')).GalleryScreen,
 }));
@@ -168,6 +169,8 @@ const Screen = memo(function Screen({ route }: { route: Route }) {
       );
     case 'settings':
       return <SettingsScreen />;
+    case 'about':
+      return <AboutScreen />;
     case 'gallery':
       return (
         <Suspense fallback={null}>

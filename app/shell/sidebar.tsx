@@ -91,7 +91,7 @@ export function Sidebar({ route }: { route: Route }) {
         {snapshot !== null && <DrawerButton />}
         <Entry
           href={formatRoute({ screen: 'settings' })}
-          current={route.screen === 'settings' || route.screen === 'gallery'}
+          current={route.screen === 'settings' || route.screen === 'about'}
         >
           <span className="flex items-center gap-2">
             <Settings aria-hidden className="size-4" /> Settings

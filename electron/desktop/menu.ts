@@ -1,6 +1,7 @@
 /** The application's menu. Nothing in it changes a cluster, so no shortcut can do so by accident. */
 import { app, clipboard, type MenuItemConstructorOptions, type WebContents } from 'electron';
 import { desktop } from '../engine/computer/system.ts';
+import { APP_ORIGIN } from './origin.ts';
 
 type Item = MenuItemConstructorOptions;
 
@@ -14,12 +15,17 @@ export function menuTemplate(contents: () => WebContents | null): Item[] {
     { label: 'View', submenu: viewItems() },
     { label: 'Go', submenu: goItems(isMac, contents) },
     { role: 'windowMenu' },
-    ...(isMac ? [] : [{ label: 'Help', submenu: [{ role: 'about', label: 'About Synod' }] } satisfies Item]),
+    { role: 'help', submenu: [aboutItem(isMac, contents)] },
   ];
 }
 
 function quitItem(): Item {
   return { label: 'Quit', accelerator: 'Ctrl+Q', click: () => app.quit() };
+}
+
+/** The system's own panel has no room for licences. A Mac keeps it, as "About Synod" in the application's menu. */
+function aboutItem(isMac: boolean, contents: () => WebContents | null): Item {
+  return { label: isMac ? 'Licences' : 'About Synod', click: () => void contents()?.loadURL(`${APP_ORIGIN}/#/about`) };
 }
 
 function viewItems(): Item[] {

@@ -47,6 +47,7 @@ const others = [
   { colorScheme: 'dark', width: 1920 },
   { colorScheme: 'light', width: 1280 },
 ] as const;
+/** Not About, which changes with every dependency. */
 const screens = [
   'fleet',
   ...clusterTabs.map((tab) => `cluster/c-orders01/${tab}` as const),

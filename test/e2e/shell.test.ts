@@ -189,9 +189,12 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     }
     await tabTo(link('Settings'));
     await press('Enter');
-    await tabTo(link('Open the gallery'));
+    await tabTo(link('About Synod'));
     await press('Enter');
-    await isAt('#/gallery');
+    await isAt('#/about');
+    await tabTo(page.locator('summary', { hasText: 'etcd and gRPC' }));
+    await press('Enter');
+    await shown(page.locator('details[open]'), /Copyright 2015 The gRPC Authors/);
   });
 
   it('follows a link that is taken the moment a screen is there', async () => {

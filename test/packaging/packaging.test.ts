@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { listPackage } from '@electron/asar';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { addRuntimes } from '../../electron/build/after-pack.ts';
+import { addRuntimes, keepElectronLicences } from '../../electron/build/after-pack.ts';
 import { runtimeResources } from '../../electron/cli/resources.ts';
 import { hostRuntimes } from '../../electron/engine/computer/host-runtime.ts';
 import { findProgram } from '../../electron/engine/computer/programs.ts';
@@ -22,6 +22,7 @@ import { Desk, electronDist, electronVersion, whatIsMissing } from '../desktop/r
 import { StandInBrowser } from '../desktop/stand-in-browser.ts';
 import { ClusterOnScreen } from '../e2e/cluster-on-screen.ts';
 import { until } from '../fixtures/until.ts';
+import { expectLicences } from './licences.ts';
 import { pathWithQuick7zip } from './quick-7zip.ts';
 import { canThrowAway, ThrowAwayRoot } from './throw-away-root.ts';
 
@@ -76,6 +77,11 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
     expect(existsSync(join(installed, 'resources/synod/simulator/drill.js'))).toBe(true);
   });
 
+  it("has the licences, and is not built without Electron's", () => {
+    expectLicences(join(installed, 'resources/synod'));
+    expect(() => keepElectronLicences(output, output)).toThrow('This Electron lacks its file LICENSE');
+  });
+
   it('is not built without a runtime for hosts', async () => {
     const cache = join(output, 'synod/runtimes');
     mkdirSync(cache, { recursive: true });
@@ -91,6 +97,9 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
     running = await startPackaged(desk, join(installed, 'synod'));
     await new ClusterOnScreen(running.page).liveThrough();
     expect(existsSync(join(desk.home, '.local/state/synod/lab'))).toBe(false);
+    await running.page.evaluate("location.hash = '#/about'");
+    await running.page.getByText('ssh2', { exact: true }).click();
+    expect(await running.page.locator('details[open]').innerText()).toContain('Copyright Brian White');
     await running.close();
     running = null;
   }, 300_000);
@@ -125,6 +134,11 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
   describe.skipIf(!canInstall)('in a throw-away root', () => {
     let system: ThrowAwayRoot;
     const leftovers = () => system.run("cd /run/changes; find . -ipath '*synod*' ! -type c");
+    /** Rejects unless the application in `folder` has the licences of the unpacked one. */
+    const compareLicences = (folder: string) =>
+      system.run(`cd ${folder}
+        for file in LICENSE.electron.txt LICENSES.chromium.html resources/synod/{LICENSE,NOTICES.txt}
+        do cmp $file /run/packages/linux-unpacked/$file; done`);
     beforeAll(async () => {
       system = await ThrowAwayRoot.open(output);
       return () => system.close();
@@ -133,6 +147,8 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
     it('the deb installs the window and the command line, with every library that they need', async () => {
       await system.run('dpkg -i /run/packages/*.deb');
       expect(await system.asUser('synod --version')).toBe(version);
+      await compareLicences('/opt/Synod');
+      await system.asUser('cmp /usr/share/doc/synod/copyright /opt/Synod/resources/synod/NOTICES.txt');
       const entry = await system.run('cat /usr/share/applications/synod.desktop');
       expect(entry).toContain('Exec=/opt/Synod/synod %U');
       expect(entry).toContain('x-scheme-handler/synod');
@@ -170,14 +186,16 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
       expect(await system.asUser('synod --version')).toBe(version);
       const digests = await system.run('find /opt/Synod -name node -type f | xargs openssl dgst -sha256');
       for (const { sha256 } of Object.values(hostRuntimes)) expect(digests).toContain(sha256);
+      await compareLicences('/opt/Synod');
       await system.run('rpm -e synod');
       expect(await leftovers()).toBe('');
     }, 120_000);
 
-    it('the archive has the command line', async () => {
+    it('the archive has the command line and the licences', async () => {
       await system.asUser('mkdir ~/"my programs"');
       await system.run('tar -xf /run/packages/*.tar.gz -C "/tmp/home/my programs"');
       expect(await system.asUser('ln -s ~/my*/*/resources/synod/bin/synod ~/link; ~/link --version')).toBe(version);
+      await compareLicences('/tmp/home/my*/*');
     });
   });
 });

@@ -42,7 +42,7 @@ export function SettingsScreen() {
         <NotificationSetting />
         <ThresholdSettings />
       </Card>
-      <About />
+      <ThisConsole />
     </div>
   );
 }
@@ -64,7 +64,7 @@ function Choice<T extends string>(props: {
 }
 
 /** Version, start time and state folder of the engine. */
-function About() {
+function ThisConsole() {
   const reached = useEngineReached();
   // Requested again after each reconnect, because it may be a different engine.
   const since = useStore(connection, ({ sinceUnixMs }) => sinceUnixMs);
@@ -90,9 +90,9 @@ function About() {
       <Setting name="Started as" hint={last === null ? undefined : `Since ${formatDateTime(last.startedAtUnixMs)}.`}>
         {said(last?.startedAs)}
       </Setting>
-      <Setting name="Gallery" hint="Every component in all its states, for developers of the console.">
-        <a className="text-accent underline" href={formatRoute({ screen: 'gallery' })}>
-          Open the gallery
+      <Setting name="Licences" hint="Of Synod, and of the software and fonts that come with it.">
+        <a className="text-accent underline" href={formatRoute({ screen: 'about' })}>
+          About Synod
         </a>
       </Setting>
     </Card>

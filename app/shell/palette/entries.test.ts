@@ -33,6 +33,7 @@ it.each([
   ['maintenance', 'Maintenance of db-1'],
   ['replace', 'Replace a node of orders'],
   ['deleted key', 'Deleted keys of orders'],
+  ['license', 'About Synod'],
   ['destroy', 'Destroy orders'],
   ['delete cluster', 'Destroy orders'],
 ])('"%s" leads to "%s"', (query, title) => {

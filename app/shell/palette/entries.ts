@@ -68,6 +68,7 @@ export function entriesOf(
     go({ screen: 'incidents' }, 'Incidents', 'what happened, and the cause', 'outage explain bundle'),
     go({ screen: 'audit' }, 'Audit', 'who did what, when and why', 'history operations results trail'),
     go({ screen: 'settings' }, 'Settings', 'theme, times, notifications', 'preferences options dark light timezone'),
+    go({ screen: 'about' }, 'About Synod', 'version and licences', 'licenses notices copyright'),
     dialog({ name: 'addHost' }, 'Add host', 'fleet', 'new server machine ssh'),
     dialog({ name: 'importHosts' }, 'Import hosts from ~/.ssh/config or an Ansible inventory', 'fleet'),
     ...(hasHosts ? [dialog({ name: 'checkHosts' }, 'Check hosts', 'fleet', 'preflight verify test')] : []),

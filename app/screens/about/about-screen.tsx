@@ -1,0 +1,55 @@
+/** Synod's version and licence, and the notices of everything that comes with it. Needs no engine. */
+import { useQuery } from '@tanstack/react-query';
+import { ChevronRight } from 'lucide-react';
+import { type Notice, NOTICES_FILE, NOTICES_MODULE, type Notices } from '../../../electron/contract/notices.ts';
+import { Card } from '../../ui/card.tsx';
+
+/** The build writes the module after this bundle, whose packages it lists. */
+async function loadNotices(): Promise<Notices> {
+  const address = new URL(NOTICES_MODULE, document.baseURI).href;
+  return ((await import(/* @vite-ignore */ address)) as { default: Notices }).default;
+}
+
+export function AboutScreen() {
+  const { data, isError } = useQuery({ queryKey: ['notices'], queryFn: loadNotices });
+  return (
+    <div className="grid max-w-4xl content-start gap-4 px-5 pt-4 pb-8">
+      <header>
+        <h1 className="text-xl font-semibold">About Synod</h1>
+        <p className="text-dim">
+          A console for Paxos clusters over SSH. Each of its packages has these licences in the file {NOTICES_FILE}.
+        </p>
+      </header>
+      {isError && <p role="alert">The licences could not be loaded. Reload the page while Synod is running.</p>}
+      {data !== undefined && (
+        <>
+          <Card title="Version and licence">
+            <NoticeRow notice={data.own} />
+          </Card>
+          <Card title="Software and fonts that come with it">
+            {data.others.map((notice) => (
+              <NoticeRow key={`${notice.name} ${notice.version}`} notice={notice} />
+            ))}
+          </Card>
+        </>
+      )}
+    </div>
+  );
+}
+
+/** A `details`, so that the browser's search finds text that is folded away. */
+function NoticeRow({ notice }: { notice: Notice }) {
+  return (
+    <details className="group border-line not-first-of-type:border-t">
+      <summary className="flex cursor-pointer items-center gap-2 py-1.5">
+        <ChevronRight aria-hidden className="size-3.5 text-dim transition-transform group-open:rotate-90" />
+        <span className="font-medium">{notice.name}</span>
+        <span className="font-mono text-xs text-dim">{notice.version}</span>
+        <span className="ml-auto text-xs text-dim">{notice.licence}</span>
+      </summary>
+      <pre className="mb-2.5 rounded-md border border-line bg-bg px-3 py-2 font-mono text-xs whitespace-pre-wrap [font-variant-ligatures:none] [overflow-wrap:anywhere]">
+        {notice.text}
+      </pre>
+    </details>
+  );
+}
