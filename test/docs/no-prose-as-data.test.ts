@@ -27,6 +27,7 @@ const readersOf = {
   commander: ['cli/main.ts', 'cli/wrong-use.ts'],
   Electron: ['electron-window.ts'],
   V8: ['gateway-json.ts'],
+  Vite: ['notices/packages.ts'],
   zod: ['refused-input.ts'],
 };
 
