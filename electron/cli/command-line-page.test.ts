@@ -1,6 +1,6 @@
 /**
  * The second half of docs/reference/command-line.md is the help of each command, with shared options said once. To write
- * it anew after a change: `npx vitest run electron/cli/command-line-page.test.ts -u`
+ * it anew after a change: `npm test -- electron/cli/command-line-page.test.ts -u`
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

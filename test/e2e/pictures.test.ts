@@ -1,7 +1,7 @@
 /**
  * Every screen beside how it looked when somebody last looked at it, over a made-up cluster that stands still. After a change that is meant:
  *
- *     SYNOD_PICTURES=rewrite npx vitest run test/e2e/pictures.test.ts
+ *     SYNOD_PICTURES=rewrite npm test -- test/e2e/pictures.test.ts
  *
  * and review the pictures as part of the change. Another Chromium draws letters differently, so only the one that made them compares.
  */
@@ -15,6 +15,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterTabs, hostTabs } from '../../app/route/route.ts';
 import { root } from '../demo/synod.ts';
 import { serveFakeEngine } from '../fixtures/fake-engine/serve.ts';
+import { allowedSkips } from '../run/skips.ts';
 import { hasChromium, launchBrowser, openConsole } from './browser.ts';
 
 const app = join(root, 'dist/app');
@@ -76,7 +77,7 @@ describe.skipIf(!hasChromium || !existsSync(join(app, 'index.html')))('each scre
 
   it.for([...looks, ...others])('looks as before, $colorScheme at $width', async ({ colorScheme, width }, { skip }) => {
     const version = readFileSync(madeBy, 'utf8').trim();
-    if (browser.version() !== version) skip(`the pictures are of Chromium ${version}, this is ${browser.version()}`);
+    if (browser.version() !== version) skip(allowedSkips.otherChromium);
     const look = { colorScheme, width, height: 900, timezoneId: 'UTC', stillAtUnixMs: AT };
     const { page, context } = await openConsole(browser, engine.url, look);
     await page.emulateMedia({ reducedMotion: 'reduce' });
