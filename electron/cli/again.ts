@@ -7,7 +7,9 @@ import { shellQuote } from '../engine/ssh/basics/shell-command.ts';
 export type OtherOptions = Readonly<Record<`--${string}`, string | true | null>>;
 
 /** How `synod` was called. In a checkout without `npm link`, it is only available as an npm script. */
-const program = process.env['npm_lifecycle_event'] === 'synod' ? 'npm run synod --' : 'synod';
+const script = process.env['npm_lifecycle_event'];
+const isOwnStart = script === 'start' && process.env['npm_package_name'] === 'synod';
+const program = script === 'synod' || isOwnStart ? 'npm run synod --' : 'synod';
 
 export function again(others: OtherOptions, typed: readonly string[] = process.argv.slice(2)): string {
   const added = Object.entries(others).flatMap(([name, value]) => {

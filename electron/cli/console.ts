@@ -125,7 +125,11 @@ export async function serveUntilInterrupted(options: GlobalOptions, port: number
 export async function openConsole(options: GlobalOptions, { inBrowser = false } = {}): Promise<void> {
   const stateDir = resolveStateDir(options.state);
   noteNewFolder(stateDir);
-  const electron = inBrowser ? null : await openElectronWindow(stateDir, distDir);
+  const sayOpen = () =>
+    note('The console is open. To stop it, close its window or press Ctrl-C. The clusters keep running.');
+  // No address: serving one would take the engine from a late window, and with it the keyring.
+  const offerBrowser = () => note('To use a browser instead, press Ctrl-C and run: synod start --browser');
+  const electron = inBrowser ? null : await openElectronWindow(stateDir, distDir, { onDrawn: sayOpen, offerBrowser });
   void interrupted().then(() => electron?.close());
   const ended = await electron?.ended;
   if (ended !== undefined && 'exitCode' in ended) {
@@ -134,13 +138,17 @@ export async function openConsole(options: GlobalOptions, { inBrowser = false } 
   }
   if (ended !== undefined) note(...linesOf(ended.obstacle), 'The console opens in a browser window instead.');
   const console = await runConsole(stateDir, 0);
-  const window = await openAppWindow(console.server.newUrl());
-  if (window.opened) {
-    note('The console is open. To stop it, close its window or press Ctrl-C. The clusters keep running.');
-  } else note(window.reason);
-  const ends = window.opened ? [window.closed, interrupted()] : [showAddress(console.server, options)];
-  await Promise.race([...ends, console.failed]).finally(async () => {
-    if (window.opened) window.close();
+  const window = openAppWindow(console.server.newUrl(), () => {
+    sayOpen();
+    note(`If you see no window, open this address in any browser: ${console.server.newUrl()}`);
+  });
+  const shown = window.ended.then(async (obstacle) => {
+    if (obstacle === null) return;
+    note(obstacle);
+    await showAddress(console.server, options);
+  });
+  await Promise.race([shown, interrupted(), console.failed]).finally(async () => {
+    window.close();
     await console.close();
   });
 }
@@ -153,14 +161,13 @@ export async function showBundle(
   const command = commandLine(['incident', 'open', 'FILE'], []);
   const server = await serveConsole({ engine: null, bundle, appDir: join(distDir, 'app'), port: 0, command });
   const stopped = interrupted();
-  const window = hasWindow ? await openAppWindow(server.newUrl()) : null;
-  if (window?.opened) {
-    note('The bundle is open. To quit, close its window or press Ctrl-C.');
-    await Promise.race([window.closed, stopped]);
-    window.close();
-  } else {
+  const sayOpen = () => note('The bundle is open. To quit, close its window or press Ctrl-C.');
+  const window = hasWindow ? openAppWindow(server.newUrl(), sayOpen) : null;
+  const obstacle = window === null ? '' : await Promise.race([window.ended, stopped.then(() => null)]);
+  window?.close();
+  if (obstacle !== null) {
     onAddress(server.newUrl());
-    note(`${window?.reason ?? ''} Open this address in a browser. It works only once. To quit, press Ctrl-C.`.trim());
+    note(`${obstacle} Open this address in a browser. It works only once. To quit, press Ctrl-C.`.trim());
     await stopped;
   }
   await server.close();

@@ -2,38 +2,107 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { START_AGAIN } from './electron-exit.ts';
+import { LATE_AFTER_MS, REPORTS, WITHOUT_DRIVER } from './electron-line.ts';
 import { openElectronWindow } from './electron-window.ts';
+import { openAppWindow } from './open-window.ts';
 
-describe('closing the window', () => {
-  let folder = '';
-  beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'synod-window-'));
-    vi.stubEnv('DISPLAY', ':0');
-    vi.stubEnv('ELECTRON_OVERRIDE_DIST_PATH', folder);
+let folder = '';
+let told: string[] = [];
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'synod-window-'));
+  told = [];
+  vi.stubEnv('DISPLAY', ':0');
+  vi.stubEnv('ELECTRON_OVERRIDE_DIST_PATH', folder);
+  vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+});
+afterEach(() => {
+  vi.useRealTimers();
+  vi.restoreAllMocks();
+  vi.unstubAllEnvs();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+/** A shell script plays Electron. */
+async function open(script: string) {
+  writeFileSync(join(folder, 'electron'), `#!/bin/sh\ncd '${folder}'\n${script}`, { mode: 0o755 });
+  const events = { onDrawn: () => told.push('drawn'), offerBrowser: () => told.push('offer') };
+  const window = await openElectronWindow(folder, join(folder, 'dist'), events);
+  if (window === null) throw new Error('nothing was started');
+  return window;
+}
+
+const WAIT = 'touch waiting; while [ -e waiting ]; do sleep 0.02; done';
+const goOn = () => rmSync(join(folder, 'waiting'));
+const notes = () => readFileSync(join(folder, 'notes'), 'utf8');
+async function whenWaiting(): Promise<void> {
+  // vitest's own polling would advance the fake clock.
+  while (!existsSync(join(folder, 'waiting'))) await new Promise(setImmediate);
+}
+
+describe('the desktop application of a command', { timeout: 30_000 }, () => {
+  it.each(['exit 0', 'exit 1', `echo ${REPORTS.blank}; exit`])('is awaited when it is closed: %s', async (end) => {
+    const window = await open(`trap 'echo quit >>notes; ${end}' TERM; ${WAIT}`);
+    await whenWaiting();
+    await window.close();
+    expect(notes()).toBe('quit\n');
+    expect(await window.ended).toEqual({ exitCode: 0 });
   });
-  afterEach(() => {
-    vi.unstubAllEnvs();
-    rmSync(folder, { recursive: true, force: true });
+
+  it('may come long after the browser was offered', async () => {
+    const window = await open(`${WAIT}; echo ${REPORTS.drawn}`);
+    await whenWaiting();
+    vi.advanceTimersByTime(LATE_AFTER_MS);
+    expect(told).toEqual(['offer']);
+    vi.advanceTimersByTime(600_000);
+    goOn();
+    expect(await window.ended).toEqual({ exitCode: 0 });
+    expect(told).toEqual(['offer', 'drawn']);
   });
 
-  it.each([0, 1, START_AGAIN])(
-    'waits for what it still writes, and takes the exit code %i for its end',
-    async (code) => {
-      const notes = join(folder, 'notes');
-      const program = `#!${process.execPath}
-      const note = (line) => process.getBuiltinModule('node:fs').appendFileSync(${JSON.stringify(notes)}, line);
-      process.on('SIGTERM', () => (note('quit'), process.exit(${code})));
-      setInterval(() => {}, 1000);
-      note('start,');`;
-      writeFileSync(join(folder, 'electron'), program, { mode: 0o755 });
-      const window = await openElectronWindow(folder, join(folder, 'dist'));
-      await expect.poll(() => existsSync(notes), { timeout: 30_000 }).toBe(true);
+  it('has not started if it dies without a window, however late', async () => {
+    const window = await open(`${WAIT}; echo '[1:1230/1.2:ERROR:gl.cc:9] no context' >&2; kill -9 $$`);
+    await whenWaiting();
+    vi.advanceTimersByTime(600_000);
+    goOn();
+    expect(await window.ended).toEqual({ obstacle: expect.stringContaining('no context') });
+  });
 
-      await window?.close();
+  it('is soon killed when it hangs without a window and is closed', async () => {
+    const window = await open(`trap '' TERM; ${WAIT}`);
+    await whenWaiting();
+    void window.close();
+    vi.advanceTimersByTime(10_000);
+    expect(await window.ended).toEqual({ exitCode: 0 });
+    expect(told).toEqual([]);
+  });
 
-      expect(readFileSync(notes, 'utf8')).toBe('start,quit');
-      expect(await window?.ended).toEqual({ exitCode: 0 });
-    },
-  );
+  it('restarts without the driver and quits, although it crashes at each exit', async () => {
+    const window =
+      await open(`case "$*" in *--${WITHOUT_DRIVER}*) echo ${REPORTS.drawn};; *) echo ${REPORTS.blank};; esac
+      echo ${REPORTS.quit}; kill -9 $$`);
+    expect(await window.ended).toEqual({ exitCode: 0 });
+    expect(told).toEqual(['drawn']);
+  });
+
+  it.each([
+    ['', 'wayland-0', 'wayland'],
+    [':0', '', 'x11'],
+    [':0', 'wayland-0', undefined],
+  ])('is sent to the only display there is: "%s", "%s"', async (x11, wayland, platform) => {
+    vi.stubEnv('DISPLAY', x11);
+    vi.stubEnv('WAYLAND_DISPLAY', wayland);
+    await (await open('echo "$@" >notes')).ended;
+    expect(/--ozone-platform=(\w+)/.exec(notes())?.[1]).toBe(platform);
+  });
+});
+
+it.each([
+  ['true', null],
+  ['false', 'The browser false failed (exit code 1).'],
+  ['/no/browser', 'The browser cannot start: spawn /no/browser ENOENT.'],
+])('tells a browser that fails from one that is closed: %s', async (browser, obstacle) => {
+  vi.spyOn(process, 'getuid').mockReturnValue(1000);
+  vi.stubEnv('SYNOD_BROWSER', browser);
+  expect(await openAppWindow('about:blank', () => {}).ended).toBe(obstacle);
 });

@@ -1,16 +1,17 @@
 /**
  * Starts the desktop application: that of the package, or Electron's binary if it is there or can be downloaded.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
 import { installedPackage } from '../build/installed.js';
 import { makePrivateFolder } from '../engine/computer/private-files.ts';
 import { packagedWindow } from '../engine/computer/programs.ts';
 import { desktop } from '../engine/computer/system.ts';
 import { note } from './context.ts';
-import { START_AGAIN, STARTED_BY_COMMAND } from './electron-exit.ts';
-import { linesOf } from './lines.ts';
+import { LATE_AFTER_MS, REPORTS, STARTED_BY_COMMAND, WITHOUT_DRIVER } from './electron-line.ts';
 import { print } from './output.ts';
 import { OWN_NODE_VARIABLE } from './resources.ts';
 
@@ -18,12 +19,22 @@ import { OWN_NODE_VARIABLE } from './resources.ts';
 const FETCH_TIMEOUT_MS = 90_000;
 /** Time until a failed download is tried again. */
 const RETRY_FETCH_MS = 24 * 60 * 60 * 1000;
-/** If the application fails within this time, it counts as not started. */
+/** If the application fails within this time, or before it has drawn its window, it counts as not started. */
 const STARTING_MS = 15_000;
 /** If the application has not quit this long after it was asked to, it is killed. */
-const QUITTING_MS = 30_000;
+const QUITTING_MS = { withWindow: 30_000, withoutWindow: 6000 };
 /** Number of characters kept from the end of its output, to find out why it failed. */
 const KEPT_WORDS = 4000;
+/** A bad graphics driver causes hundreds of these lines a second, which would bury Synod's advice. */
+const CHROMIUM_LOG = /^\[[\d:/.]+:(ERROR|WARNING):/;
+
+type Application = ChildProcessByStdio<null, Readable, Readable>;
+
+interface WindowEvents {
+  readonly onDrawn: () => void;
+  /** The user was told that the window is late. This says how to use a browser instead. */
+  readonly offerBrowser: () => void;
+}
 
 export interface ElectronWindow {
   /** The exit code, or why it did not start and what to do. */
@@ -33,35 +44,59 @@ export interface ElectronWindow {
 }
 
 /** Opens the application for this state folder. null: there is no display, or Electron's binary is not available. */
-export async function openElectronWindow(stateDir: string, distDir: string): Promise<ElectronWindow | null> {
+export async function openElectronWindow(
+  stateDir: string,
+  distDir: string,
+  events: WindowEvents,
+): Promise<ElectronWindow | null> {
   if (!desktop.hasDisplay()) return null;
   const found = await findWindow(stateDir, distDir);
   if (found === null) return null;
   const { binary } = found;
-  const words = [...found.words, `--synod-state=${stateDir}`, `--${STARTED_BY_COMMAND}`];
+  const words = [...found.words, ...desktop.displaySwitches(), `--synod-state=${stateDir}`, `--${STARTED_BY_COMMAND}`];
   const env = { ...process.env, [OWN_NODE_VARIABLE]: process.execPath };
-  let child: ChildProcess | null = null;
+  let child: Application | null = null;
   let isClosed = false;
-  const run = async (): ElectronWindow['ended'] => {
+  let isDrawn = false;
+  const late = setTimeout(() => {
+    note('No window has appeared yet. Synod keeps waiting for it.');
+    events.offerBrowser();
+  }, LATE_AFTER_MS);
+  const run = async (switches: readonly string[]): ElectronWindow['ended'] => {
+    const startedAtMs = performance.now();
     try {
-      child = spawn(binary, words, { stdio: ['inherit', 'inherit', 'pipe'], env });
+      child = spawn(binary, [...words, ...switches], { stdio: ['inherit', 'pipe', 'pipe'], env });
     } catch (error) {
       // The file is not a valid program, for example because a download was cut off.
       return {
         obstacle: `Electron cannot start: ${(error as Error).message}. Remove ${found.folder} and install again.`,
       };
     }
-    const end = await endOf(child, binary);
-    if (isClosed) return { exitCode: 0 };
-    return 'exitCode' in end && end.exitCode === START_AGAIN ? run() : end;
+    let isBlank = false;
+    let hasQuit = false;
+    createInterface(child.stdout).on('line', (line) => {
+      if (line === REPORTS.drawn) {
+        isDrawn = true;
+        clearTimeout(late);
+        events.onDrawn();
+      } else if (line === REPORTS.blank) {
+        isBlank = true;
+        if (child !== null) killIfStuck(child, QUITTING_MS.withoutWindow);
+      } else if (line === REPORTS.quit) hasQuit = true;
+      else print(line);
+    });
+    const { exitCode, said } = await endOf(child);
+    if (isBlank && !isClosed) return run([`--${WITHOUT_DRIVER}`]);
+    if (isClosed || hasQuit || exitCode === 0) return { exitCode: 0 };
+    if (isDrawn && performance.now() - startedAtMs > STARTING_MS) return { exitCode: exitCode ?? 1 };
+    return { obstacle: obstacleIn(said, join(binary, '../chrome-sandbox')) };
   };
-  const ended = run();
+  const ended = run([]).finally(() => clearTimeout(late));
   const close = async () => {
     isClosed = true;
-    child?.kill();
-    const timer = setTimeout(() => child?.kill('SIGKILL'), QUITTING_MS);
+    clearTimeout(late);
+    if (child?.kill()) killIfStuck(child, isDrawn ? QUITTING_MS.withWindow : QUITTING_MS.withoutWindow);
     await ended;
-    clearTimeout(timer);
   };
   return { ended, close };
 }
@@ -75,12 +110,21 @@ async function findWindow(stateDir: string, distDir: string) {
   return binary === null ? null : { binary, words: [appDir], folder };
 }
 
-async function endOf(child: ChildProcess, binary: string): ReturnType<() => ElectronWindow['ended']> {
-  const startedAtMs = performance.now();
+function killIfStuck(child: Application, afterMs: number): void {
+  const timer = setTimeout(() => {
+    child.kill('SIGKILL');
+    // Its helpers may hang too, and keep these open.
+    child.stdout.destroy();
+    child.stderr.destroy();
+  }, afterMs);
+  child.once('close', () => clearTimeout(timer));
+}
+
+async function endOf(child: Application): Promise<{ exitCode: number | null; said: string }> {
   let said = '';
-  child.stderr?.on('data', (text: Buffer) => {
-    print(linesOf(text.toString()), 'stderr');
-    said = (said + text.toString()).slice(-KEPT_WORDS);
+  createInterface(child.stderr).on('line', (line) => {
+    if (process.env['ELECTRON_ENABLE_LOGGING'] || !CHROMIUM_LOG.test(line)) print(line, 'stderr');
+    said = `${said}${line}\n`.slice(-KEPT_WORDS);
   });
   const exitCode = await new Promise<number | null>((resolve) => {
     child.on('close', resolve);
@@ -89,8 +133,7 @@ async function endOf(child: ChildProcess, binary: string): ReturnType<() => Elec
       resolve(null);
     });
   });
-  if (exitCode === 0 || performance.now() - startedAtMs > STARTING_MS) return { exitCode: exitCode ?? 1 };
-  return { obstacle: obstacleIn(said, join(binary, '../chrome-sandbox')) };
+  return { exitCode, said };
 }
 
 /** Finds out from its output why Electron did not start. */
@@ -103,7 +146,7 @@ export function obstacleIn(said: string, sandboxHelper: string): string {
   const library = /error while loading shared libraries: ([^:\s]+)/.exec(said)?.[1];
   if (library !== undefined) return `Electron cannot start: the library ${library} is not installed.`;
   const lastLine = said.trim().split('\n').at(-1) ?? '';
-  return `Electron stopped immediately${lastLine === '' ? '' : `: ${lastLine}`}.`;
+  return `Electron stopped while it was starting${lastLine === '' ? '' : `: ${lastLine}`}.`;
 }
 
 /** Finds the binary in the same way as Electron's package, which writes `path.txt` only after a complete download. */

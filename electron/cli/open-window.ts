@@ -5,10 +5,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { findBrowser } from '../engine/computer/programs.ts';
 import { desktop } from '../engine/computer/system.ts';
+import { wasSignalled } from './signals.ts';
 
-export type AppWindow =
-  | { readonly opened: true; readonly closed: Promise<void>; close(): void }
-  | { readonly opened: false; readonly reason: string };
+export interface AppWindow {
+  /** Resolves with null when the window is closed, or with the reason why there is none. */
+  readonly ended: Promise<string | null>;
+  close(): void;
+}
 
 /** Options for a plain window, without any network requests of the browser itself. */
 const windowOptions = [
@@ -20,22 +23,28 @@ const windowOptions = [
   '--disable-sync',
 ];
 
+const noWindow = (reason: string): AppWindow => ({ ended: Promise.resolve(reason), close: () => {} });
+
 /** `SYNOD_BROWSER` selects a different Chromium-based browser. */
-export async function openAppWindow(url: string): Promise<AppWindow> {
-  if (!desktop.hasDisplay()) return { opened: false, reason: 'There is no display.' };
+export function openAppWindow(url: string, onStarted: () => void): AppWindow {
+  if (!desktop.hasDisplay()) return noWindow('There is no display.');
   const browser = process.env['SYNOD_BROWSER'] ?? findBrowser();
-  if (browser === null) return { opened: false, reason: 'No Chromium-based browser was found.' };
+  if (browser === null) return noWindow('No Chromium-based browser was found.');
   // Chromium's sandbox does not work as root, and must not be disabled.
-  if (process.getuid?.() === 0) return { opened: false, reason: 'Browsers are not started as root.' };
+  if (process.getuid?.() === 0) return noWindow('Browsers are not started as root.');
   const profile = mkdtempSync(join(tmpdir(), 'synod-window-'));
-  const child = spawn(browser, [`--app=${url}`, `--user-data-dir=${profile}`, ...windowOptions], { stdio: 'ignore' });
-  const closed = ended(child).finally(() => rmSync(profile, { recursive: true, force: true, maxRetries: 5 }));
-  return { opened: true, closed, close: () => void child.kill() };
+  const words = [`--app=${url}`, `--user-data-dir=${profile}`, ...windowOptions, ...desktop.displaySwitches()];
+  const child = spawn(browser, words, { stdio: 'ignore' }).once('spawn', onStarted);
+  const ended = failureOf(child).finally(() => rmSync(profile, { recursive: true, force: true, maxRetries: 5 }));
+  return { ended, close: () => void child.kill() };
 }
 
-function ended(child: ChildProcess): Promise<void> {
+function failureOf(child: ChildProcess): Promise<string | null> {
   return new Promise((resolve) => {
-    child.on('exit', () => resolve());
-    child.on('error', () => resolve());
+    child.on('exit', (code, signal) => {
+      const isClosed = code === 0 || child.killed || wasSignalled();
+      resolve(isClosed ? null : `The browser ${child.spawnfile} failed (${signal ?? `exit code ${code}`}).`);
+    });
+    child.on('error', (error) => resolve(`The browser cannot start: ${error.message}.`));
   });
 }

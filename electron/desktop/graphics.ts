@@ -1,38 +1,63 @@
 /**
- * On some displays (remote desktops, virtual machines) the graphics driver draws nothing, and no window ever shows. The
- * application then restarts without the driver, and remembers this for the installed version of Electron.
+ * On some displays (remote desktops, virtual machines) the graphics driver draws nothing. The application then restarts
+ * without the driver. If that helps, it is remembered for the installed version of Electron.
  */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { app, type BrowserWindow } from 'electron';
-import { START_AGAIN, STARTED_BY_COMMAND } from '../cli/electron-exit.ts';
+import { WITHOUT_DRIVER } from '../cli/electron-line.ts';
 import { cacheDir } from '../engine/computer/folders.ts';
 import { makePrivateFolder } from '../engine/computer/private-files.ts';
+import { isStartedByCommand, reportToCommand } from './command.ts';
+import { quitNow } from './quitting.ts';
 
-/** A window that has drawn nothing after this time never will. */
-const DRAWN_WITHIN_MS = 20_000;
+/** The least time that the driver gets to draw a loaded page. */
+const DRAWN_WITHIN_MS = 10_000;
 
 /** In the cache folder, because it depends on the display and not on the fleet. */
 const memory = join(cacheDir(), 'draws-without-driver');
+const isRestarted = app.commandLine.hasSwitch(WITHOUT_DRIVER);
 
 /** Must run before the application is ready. */
 export function chooseGraphics(): void {
-  if (existsSync(memory) && readFileSync(memory, 'utf8') === process.versions.electron)
-    app.disableHardwareAcceleration();
+  if (isRestarted || isRemembered()) app.disableHardwareAcceleration();
 }
 
-export function startAgainIfBlank(window: BrowserWindow): void {
-  if (!app.isHardwareAccelerationEnabled() || app.commandLine.hasSwitch('disable-gpu')) return;
-  const timer = setTimeout(() => {
-    process.stderr.write('No window appeared. Synod restarts without the graphics driver.\n');
+export function restartIfBlank(window: BrowserWindow, drawn: Promise<void>): void {
+  if (isRestarted) return void drawn.then(remember);
+  if (isRemembered() || app.commandLine.hasSwitch('disable-gpu')) return;
+  window.webContents.once('did-finish-load', () => {
+    // A computer that was slow to load the page is slow to draw it, too.
+    const patienceMs = Math.max(DRAWN_WITHIN_MS, process.uptime() * 1000);
+    const timer = setTimeout(() => {
+      if (window.isDestroyed()) return;
+      // No driver draws a minimized window.
+      if (window.isMinimized()) window.once('restore', () => timer.refresh());
+      else restart();
+    }, patienceMs);
+    void drawn.then(() => clearTimeout(timer));
+  });
+}
+
+function restart(): void {
+  process.stderr.write('The graphics driver draws nothing. Synod restarts its window without the driver.\n');
+  reportToCommand('blank');
+  void quitNow(isStartedByCommand ? {} : { restartWith: WITHOUT_DRIVER });
+}
+
+function isRemembered(): boolean {
+  try {
+    return readFileSync(memory, 'utf8') === process.versions.electron;
+  } catch {
+    return false;
+  }
+}
+
+function remember(): void {
+  try {
     makePrivateFolder(dirname(memory));
     writeFileSync(memory, process.versions.electron);
-    // `synod start` and `synod demo` wait for the window and restart it themselves.
-    if (app.commandLine.hasSwitch(STARTED_BY_COMMAND)) process.exitCode = START_AGAIN;
-    else app.relaunch();
-    // A signal quits in order, and without the question that nobody could see.
-    process.kill(process.pid, 'SIGTERM');
-  }, DRAWN_WITHIN_MS);
-  window.once('ready-to-show', () => clearTimeout(timer));
-  window.once('closed', () => clearTimeout(timer));
+  } catch {
+    // Without a cache folder, the next start tries the driver again.
+  }
 }

@@ -1,15 +1,51 @@
-/** Where the system forbids Electron's sandbox, a browser with its own sandbox shows the console instead. */
+/** Where the system forbids Electron's sandbox, or no window appears, a browser shows the console instead. */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
-import { app, clipboard, dialog } from 'electron';
+import { app, BrowserWindow, clipboard, dialog, type MessageBoxOptions, shell } from 'electron';
+import { LATE_AFTER_MS } from '../cli/electron-line.ts';
 import { loadResources } from '../cli/resources.ts';
+import { desktop } from '../engine/computer/system.ts';
+import { quitNow } from './quitting.ts';
+
+/** A switch of the application: the user has chosen the browser. */
+export const IN_BROWSER = 'synod-in-browser';
+
+/** Asks in a dialog of the system, which needs neither the page nor the graphics driver. */
+export function offerBrowserIfLate(): { withdraw(): void } {
+  const withdrawn = new AbortController();
+  const timer = setTimeout(() => void offerBrowser(withdrawn.signal), LATE_AFTER_MS);
+  return {
+    withdraw: () => {
+      clearTimeout(timer);
+      withdrawn.abort();
+    },
+  };
+}
+
+async function offerBrowser(signal: AbortSignal): Promise<void> {
+  const box: MessageBoxOptions = {
+    type: 'info',
+    title: 'No window yet',
+    message: "Synod's window has not appeared yet.",
+    detail: 'On a slow computer it may still come. The console also works in a browser.',
+    buttons: ['Keep waiting', 'Open in a browser'],
+    defaultId: 0,
+    cancelId: 0,
+    noLink: true,
+    signal,
+  };
+  // On a Mac, a dialog without a window stops the application until it is answered.
+  const [parent] = desktop.hasApplicationMenu ? BrowserWindow.getAllWindows() : [];
+  parent?.show();
+  const { response } = await (parent ? dialog.showMessageBox(parent, box) : dialog.showMessageBox(box));
+  if (response === 1) await quitNow({ restartWith: IN_BROWSER });
+}
 
 /**
  * Runs `synod start` until it ends. Shows its output in dialogs, too, because a user who clicked an icon has no
  * terminal.
  */
 export function openInBrowser(distDir: string, stateDir: string): void {
-  process.stderr.write('Synod does not run without its sandbox. The console opens in a browser window instead.\n');
   const words = [join(distDir, 'cli/synod.js'), '--state', stateDir, 'start', '--browser'];
   const command = spawn(loadResources(distDir).nodeExecutable, words, { stdio: ['ignore', 'pipe', 'pipe'] });
   let said = '';
@@ -35,8 +71,11 @@ async function offerAddress(address: string): Promise<void> {
     title: 'Synod',
     message: 'Open this address in a browser. It works only once.',
     detail: address,
-    buttons: ['Copy address', 'Close'],
+    // Copying alone would not do: Wayland may refuse the clipboard to a program without a window.
+    buttons: ['Open in the default browser', 'Copy address', 'Close'],
+    cancelId: 2,
     noLink: true,
   });
-  if (response === 0) await clipboard.writeText(address);
+  if (response === 0) await shell.openExternal(address).catch(() => offerAddress(address));
+  if (response === 1) await clipboard.writeText(address);
 }

@@ -6,26 +6,27 @@
 import { accessSync, constants } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { app, dialog, ipcMain, Menu, nativeTheme, safeStorage } from 'electron';
+import { app, type BrowserWindow, dialog, ipcMain, Menu, nativeTheme, safeStorage } from 'electron';
 import { resolveStateDir } from '../cli/state-dir.ts';
 import { makePrivateFolder } from '../engine/computer/private-files.ts';
 import { desktop } from '../engine/computer/system.ts';
+import { isStartedByCommand, reportToCommand } from './command.ts';
 import { EngineProcess } from './engine-link.ts';
-import { chooseGraphics } from './graphics.ts';
-import { openInBrowser } from './in-browser.ts';
+import { chooseGraphics, restartIfBlank } from './graphics.ts';
+import { IN_BROWSER, offerBrowserIfLate, openInBrowser } from './in-browser.ts';
 import { menuTemplate } from './menu.ts';
 import { quitInOrder } from './quitting.ts';
 import { hasOverlongLink, screenLinkIn } from './screen-link.ts';
 import { type Sealing, sealingOf } from './sealing.ts';
 import { SecretFile } from './secret-file.ts';
 import { lockDownSession, registerAppProtocol } from './security.ts';
-import { createWindow, raise } from './window.ts';
+import { createWindow, raise, whenDrawn } from './window.ts';
 
 const here = fileURLToPath(new URL('.', import.meta.url));
 const stateDir = resolveStateDir(app.commandLine.getSwitchValue('synod-state') || undefined);
 const distDir = app.isPackaged ? join(process.resourcesPath, 'synod') : join(here, '..');
 
-function start(sealing: Sealing | null, firstLink: string | null): void {
+function start(sealing: Sealing | null, firstLink: string | null): BrowserWindow {
   const appDir = join(here, '../app');
   registerAppProtocol(appDir);
   lockDownSession(appDir);
@@ -57,6 +58,7 @@ function start(sealing: Sealing | null, firstLink: string | null): void {
   app.on('second-instance', (_event, words) => show(screenLinkIn(words)));
   app.on('open-url', (_event, url) => show(screenLinkIn([url])));
   app.on('activate', () => show(null));
+  return window;
 }
 
 /**
@@ -84,7 +86,11 @@ function useKeyring(): void {
 
 function main(): void {
   // An AppImage starts with this switch where the system forbids user namespaces.
-  if (app.commandLine.hasSwitch('no-sandbox')) {
+  const lacksSandbox = app.commandLine.hasSwitch('no-sandbox');
+  if (lacksSandbox)
+    process.stderr.write('Synod does not run without its sandbox. The console opens in a browser window instead.\n');
+  if (lacksSandbox || app.commandLine.hasSwitch(IN_BROWSER)) {
+    app.disableHardwareAcceleration();
     void app.whenReady().then(() => openInBrowser(distDir, stateDir));
     return;
   }
@@ -108,8 +114,14 @@ function main(): void {
   // A Mac sends the link that starts the application as an event, before Electron is ready.
   app.once('open-url', (_event, url) => (link = screenLinkIn([url])));
   void app.whenReady().then(async () => {
-    const sealing = await sealingOf(safeStorage, desktop);
-    start(sealing, link);
+    // A command makes the offer itself, in its terminal.
+    const offer = isStartedByCommand ? null : offerBrowserIfLate();
+    const window = start(await sealingOf(safeStorage, desktop), link);
+    const drawn = whenDrawn(window);
+    restartIfBlank(window, drawn);
+    await drawn;
+    offer?.withdraw();
+    reportToCommand('drawn');
   });
 }
 

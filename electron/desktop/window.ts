@@ -1,7 +1,6 @@
 import { app, BrowserWindow, nativeTheme, screen, type WebContents } from 'electron';
 import { desktop } from '../engine/computer/system.ts';
 import { offerContextMenu } from './context-menu.ts';
-import { startAgainIfBlank } from './graphics.ts';
 import { APP_ORIGIN } from './origin.ts';
 import { firstPlace, readPlace, stillThere, writePlace } from './window-place.ts';
 
@@ -31,7 +30,7 @@ export function createWindow(options: WindowOptions): BrowserWindow {
     // On Linux it has the desktop's colours whatever the page's theme is. Alt shows it.
     autoHideMenuBar: true,
     icon: options.icon,
-    backgroundColor: nativeTheme.shouldUseDarkColors ? '#0d1014' : '#f5f6f8',
+    backgroundColor: pageBackground(),
     webPreferences: {
       preload: options.preload,
       sandbox: true,
@@ -41,8 +40,9 @@ export function createWindow(options: WindowOptions): BrowserWindow {
       spellcheck: false,
     },
   });
-  startAgainIfBlank(window);
-  window.once('ready-to-show', () => {
+  // Not at 'ready-to-show': on Wayland a hidden window may never be drawn. By now the page has set its theme.
+  window.webContents.once('did-stop-loading', () => {
+    window.setBackgroundColor(pageBackground());
     if (isMaximized) window.maximize();
     window.show();
   });
@@ -61,6 +61,19 @@ export function createWindow(options: WindowOptions): BrowserWindow {
   offerContextMenu(window.webContents);
   void window.loadURL(options.link ?? `${APP_ORIGIN}/`);
   return window;
+}
+
+const pageBackground = (): string => (nativeTheme.shouldUseDarkColors ? '#0c0f13' : '#f4f5f8');
+
+/** Resolves when the page has been drawn. A window that Electron calls visible may be blank, or not there at all. */
+export function whenDrawn(window: BrowserWindow): Promise<void> {
+  const { webContents } = window;
+  const frame = 'new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(() => drawn())))';
+  return new Promise((resolve) => {
+    // Either may be missing: the event on Wayland, and the frames while the window is covered.
+    window.once('ready-to-show', () => resolve());
+    webContents.on('did-finish-load', () => void webContents.executeJavaScript(frame).then(resolve, () => {}));
+  });
 }
 
 /**

@@ -1,12 +1,14 @@
 /**
  * The desktop application with a real Electron: on a display of its own, sandboxed, as an ordinary user. The binary is Electron's npm
- * package's own, or one in ELECTRON_OVERRIDE_DIST_PATH, which `npm test` sets (install-electron.js).
+ * package's own, or one in ELECTRON_OVERRIDE_DIST_PATH, which `npm run test:system` sets.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { _electron, type ElectronApplication, type Page } from 'playwright-core';
+import { STARTED_BY_COMMAND } from '../../electron/cli/electron-line.ts';
 import { isBuilt, root } from '../demo/synod.ts';
+import { type Display, startWeston, startXvfb } from './displays.ts';
 import { asOrdinaryUser, linkBuild, linkedInto, ownFolder, startScript } from './ordinary-user.ts';
 
 const dist = process.env['ELECTRON_OVERRIDE_DIST_PATH'] ?? join(root, 'node_modules/electron/dist');
@@ -16,18 +18,23 @@ const hasElectron = existsSync(join(dist, 'electron'));
 export const electronDist = dist;
 export const electronVersion = hasElectron ? readFileSync(join(dist, 'version'), 'utf8').trim() : '';
 
-/** Why tests of the desktop application cannot run here; '': they can. Throws where SYNOD_NEEDS_ELECTRON says that they must. */
+/** Why tests of the desktop application cannot run here; '': they can. */
 export function whatIsMissing(more: Readonly<Record<string, boolean>> = {}): string {
   const needs = {
     'no Electron binary': hasElectron,
     'no build': isBuilt,
     'no Xvfb': existsSync('/usr/bin/Xvfb'),
+    'no weston': existsSync('/usr/bin/weston'),
     ...more,
   };
   const missing = Object.entries(needs).flatMap(([what, isThere]) => (isThere ? [] : [what]));
-  if (missing.length > 0 && process.env['SYNOD_NEEDS_ELECTRON'])
-    throw new Error(`SYNOD_NEEDS_ELECTRON is set, and there is ${missing.join(', ')}`);
   return missing.join(', ');
+}
+
+interface DeskOptions {
+  readonly kind?: 'x11' | 'wayland';
+  readonly width?: number;
+  readonly height?: number;
 }
 
 /** What is the same for all that a test starts: a display and a home. */
@@ -36,26 +43,27 @@ export class Desk {
   readonly home: string;
   readonly env: Record<string, string>;
   readonly #programs: ChildProcess[];
+  readonly #display: Display;
 
-  private constructor(home: string, display: string, programs: ChildProcess[]) {
+  private constructor(home: string, display: Display) {
     this.home = home;
-    this.env = { PATH: process.env['PATH'] ?? '', HOME: home, DISPLAY: display, LANG: 'C.UTF-8' };
-    this.#programs = programs;
+    this.env = { PATH: process.env['PATH'] ?? '', HOME: home, LANG: 'C.UTF-8', ...display.env };
+    this.#programs = [display.server];
+    this.#display = display;
   }
 
-  static async open({ width = 1920, height = 1080 } = {}): Promise<Desk> {
+  static async open({ kind = 'x11', width = 1920, height = 1080 }: DeskOptions = {}): Promise<Desk> {
     const home = ownFolder('synod-desk-');
-    const [server, ...words] = asOrdinaryUser('Xvfb');
-    const screen = ['-screen', '0', `${width}x${height}x24`, '-nolisten', 'tcp', '-displayfd', '3'];
-    const xvfb = spawn(server, [...words, ...screen], { stdio: ['ignore', 'ignore', 'ignore', 'pipe'] });
-    const number = await new Promise<string>((resolve, reject) => {
-      xvfb.stdio[3]?.once('data', (data: Buffer) => resolve(data.toString().trim()));
-      xvfb.once('exit', (code) => reject(new Error(`Xvfb ended with ${code}`)));
-    });
-    const desk = new Desk(home, `:${number}`, [xvfb]);
+    const desk = new Desk(home, await (kind === 'x11' ? startXvfb : startWeston)(home, { width, height }));
     // Sizes, focus and minimized windows are a window manager's business.
-    desk.start('openbox');
+    if (kind === 'x11') desk.start('openbox');
     return desk;
+  }
+
+  /** Whether the screen has the light theme's background and panels. A blank window has one colour. */
+  async showsConsole(): Promise<boolean> {
+    const pixels = await this.#display.pixels();
+    return [0xf4f5f8, 0xffffff].every((colour) => pixels.filter((one) => one === colour).length > pixels.length / 20);
   }
 
   /** Runs a program beside the application, until the desk is closed. */
@@ -97,7 +105,8 @@ export async function startFromCheckout(
 ): Promise<RunningApp> {
   const app = await _electron.launch({
     executablePath: startScript(desk.home, join(checkout.electron, 'electron')),
-    args: [checkout.appDir, ...graphics, ...args],
+    // As a command starts it. Otherwise a busy machine gets the dialog that offers a browser.
+    args: [checkout.appDir, `--${STARTED_BY_COMMAND}`, ...graphics, ...args],
     chromiumSandbox: true,
     env: desk.env,
   });

@@ -1,7 +1,7 @@
 /** A browser that notes which address it was to open, and stays until it is closed: real ones need a sandbox of their own. */
 import { chmodSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect } from 'vitest';
+import { vi } from 'vitest';
 import type { Desk } from './real-electron.ts';
 
 export class StandInBrowser {
@@ -22,7 +22,7 @@ export class StandInBrowser {
   /** What the address shows, which is good for one opening: it gives the cookie of a session. */
   async page(): Promise<string> {
     const read = () => (existsSync(this.#noted) ? readFileSync(this.#noted, 'utf8') : '');
-    await expect.poll(read, { timeout: 30_000 }).toMatch(/^--app=http\S+\n$/);
+    await vi.waitUntil(() => /^--app=http\S+\n$/.test(read()), 30_000);
     const address = read().slice('--app='.length).trim();
     const opened = await fetch(address, { redirect: 'manual' });
     const cookie = opened.headers.get('set-cookie')?.split(';')[0] ?? '';

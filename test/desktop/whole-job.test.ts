@@ -1,4 +1,4 @@
-/** Work on data, access, alarms and drills by clicking, in the real Electron. etcdctl judges what a client sees. */
+/** Work on data, access, alarms and drills by clicking, in the real Electron on Wayland. etcdctl judges what a client sees. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
@@ -60,7 +60,7 @@ describe.skipIf(obstacle !== '')('the whole job in the desktop application', { t
   }
 
   beforeAll(async () => {
-    desk = await Desk.open({ width: 1366, height: 900 });
+    desk = await Desk.open({ kind: 'wayland', width: 1366, height: 900 });
     const checkout = checkoutFor(desk, 'light');
     ({ appDir } = checkout);
     running = await startFromCheckout(desk, checkout);
@@ -78,6 +78,7 @@ describe.skipIf(obstacle !== '')('the whole job in the desktop application', { t
   }, 120_000);
 
   it('starts a trial, and shows how a client connects', { timeout: 240_000 }, async () => {
+    await expect.poll(() => desk.showsConsole(), PATIENCE).toBe(true);
     await here.tryIt();
     await here.goTo('Access');
     connection = await connectionIn(here.at('connect'));

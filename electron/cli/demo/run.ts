@@ -136,7 +136,7 @@ async function runUntilInterrupted(place: DemoPlace, options: DemoOptions, opene
   if (options.json)
     printJson({ ok: true, url, endpoints, tls: cluster.tls, state: place.stateDir, ...fleet, provisionMs });
   else sayHowToUse(place, endpoints, cluster.tls);
-  await (options.headless ? showAddress(url, options) : showWindow(place, opened, url, options));
+  if (options.headless || !(await showWindow(place, opened, console.server.newUrl))) await showAddress(url, options);
   return { ok: true };
 }
 
@@ -161,24 +161,26 @@ async function showAddress(url: string, options: DemoOptions): Promise<void> {
   await interrupted();
 }
 
-/** Opens a window and waits until it is closed or Ctrl-C is pressed. */
-async function showWindow(place: DemoPlace, opened: Opened, url: string, options: DemoOptions): Promise<void> {
-  const electron = await openElectronWindow(place.stateDir, distDir);
+/** Opens a window and waits until it is closed or Ctrl-C is pressed. Returns false if there is none to be had. */
+async function showWindow(place: DemoPlace, opened: Opened, newUrl: () => string): Promise<boolean> {
+  const electron = await openElectronWindow(place.stateDir, distDir, {
+    onDrawn: () => note(HOW_THE_WINDOW_ENDS),
+    offerBrowser: () =>
+      note(`To use a browser instead, open this address. It works only once: ${newUrl()}`, HOW_IT_ENDS),
+  });
   if (electron !== null) {
-    note(HOW_THE_WINDOW_ENDS);
     opened.hold(() => electron.close());
     const ended = await electron.ended;
-    if ('exitCode' in ended) return;
+    if ('exitCode' in ended) return true;
     note(...linesOf(ended.obstacle), 'The console opens in a browser window instead.');
   }
-  const window = await openAppWindow(url);
-  if (!window.opened) {
-    note(window.reason);
-    return showAddress(url, options);
-  }
-  note(HOW_THE_WINDOW_ENDS);
+  const window = openAppWindow(newUrl(), () =>
+    note(HOW_THE_WINDOW_ENDS, `If you see no window, open this address in any browser: ${newUrl()}`),
+  );
   opened.hold(() => window.close());
-  await window.closed;
+  const obstacle = await window.ended;
+  if (obstacle !== null) note(obstacle);
+  return obstacle === null;
 }
 
 /** Stops the hosts, deletes the demo's folder, and returns anything that is left. */

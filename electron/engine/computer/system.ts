@@ -28,5 +28,15 @@ export const desktop = {
   usesSecretService: system === 'linux',
   /** The installer for Windows does not register the application's links. */
   registersOwnLinks: system === 'windows',
-  hasDisplay: (): boolean => system !== 'linux' || Boolean(process.env['DISPLAY'] ?? process.env['WAYLAND_DISPLAY']),
+  hasDisplay: (): boolean => system !== 'linux' || displays().length > 0,
+  /** For Electron and Chromium. They go by XDG_SESSION_TYPE, and give up if that names a display that is not there. */
+  displaySwitches: (): string[] => {
+    const present = system === 'linux' ? displays() : [];
+    return present.length === 1 ? [`--ozone-platform=${present[0]}`] : [];
+  },
 };
+
+function displays(): string[] {
+  const variables = { x11: 'DISPLAY', wayland: 'WAYLAND_DISPLAY' };
+  return Object.entries(variables).flatMap(([kind, variable]) => (process.env[variable] ? [kind] : []));
+}
