@@ -15,6 +15,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { linkedInto } from '../desktop/ordinary-user.ts';
 import { expectLicences } from '../packaging/licences.ts';
+import { RELEASES } from '../fixtures/released-bundle.ts';
+import { callNamed } from '../released/calls.ts';
+import { breaksSince } from '../released/recordings.ts';
 import { emptyHome, type Installation, noNamespaces } from './installation.ts';
 import { isBuilt, root } from './synod.ts';
 
@@ -59,6 +62,19 @@ function copyOfCheckout(folder: string): string {
   return folder;
 }
 
+function expectWholeDemo(result: Record<string, unknown>): void {
+  expect(result).toMatchObject({ ok: true, writesLost: 0, residue: [] });
+  expect(result['writesAcknowledged']).toBeGreaterThan(500);
+  expect(result['hosts']).toHaveLength(3);
+  expect(result['nodes']).toHaveLength(3);
+  const { failover, kill, partition } = result as Record<string, Record<string, unknown>>;
+  expect(failover?.['from']).not.toBe(failover?.['to']);
+  expect(kill?.['node']).toBe(failover?.['to']);
+  expect(partition?.['isolated']).not.toBe(partition?.['newLeader']);
+  const played = { call: callNamed('demo --once'), exitCode: 0, stdout: JSON.stringify(result), stderr: '' };
+  for (const release of RELEASES) expect(breaksSince(release, [played]), release).toEqual({});
+}
+
 describe.runIf(obstacle === '')('installed with npm', () => {
   let packed: string;
   let place: Installation;
@@ -85,7 +101,7 @@ describe.runIf(obstacle === '')('installed with npm', () => {
     expect(await place.shell('synod --version')).toMatchObject({ code: 0 });
     const demo = await place.shell('synod demo --once --json --headless');
     expect(demo.code, demo.stderr).toBe(0);
-    expect(JSON.parse(demo.stdout)).toMatchObject({ ok: true, writesLost: 0, residue: [] });
+    expectWholeDemo(JSON.parse(demo.stdout) as Record<string, unknown>);
     expect((await place.shell('synod drill simulate chain --seed 1')).stdout).toContain('seed 1. Passed');
     writeFileSync(join(place.home, 'open.mjs'), OPEN_ADDRESS);
     const started = await place.shell(START);
