@@ -5,8 +5,7 @@
  *
  * and review the pictures as part of the change. Another Chromium draws letters differently, so only the one that made them compares.
  */
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import pixelmatch from 'pixelmatch';
 import type { Browser, Page } from 'playwright-core';
@@ -113,7 +112,8 @@ async function expectSame(page: Page, name: string): Promise<void> {
     ratio = seen.equals(before) ? 0 : differentRatio(before, seen);
   } while (ratio > DIFFERENT_RATIO && performance.now() < endMs);
   if (ratio <= DIFFERENT_RATIO) return;
-  const kept = mkdtempSync(join(tmpdir(), 'synod-pictures-'));
+  const kept = join(root, '.cache/pictures', name);
+  mkdirSync(kept, { recursive: true });
   const marked = PNG.sync.read(before);
   differentRatio(before, seen, marked);
   writeFileSync(join(kept, 'seen.png'), seen);
