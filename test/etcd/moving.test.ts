@@ -49,10 +49,10 @@ function clientsOf(endpoint: string) {
 }
 type Server = ReturnType<typeof clientsOf>;
 
-const olderEtcd = (from?: string) => etcd(from, etcdReleases['3.4']);
+const olderEtcd = (from?: string) => etcd(from, '3.4');
 
-async function etcd(from?: string, release = etcdReleases['3.5']): Promise<Server> {
-  const real = await startEtcd(from, release);
+async function etcd(snapshot?: string, release: keyof typeof etcdReleases = '3.5'): Promise<Server> {
+  const real = await startEtcd({ snapshot, release });
   closing.push(() => real.stop());
   return clientsOf(real.endpoint);
 }
