@@ -138,9 +138,11 @@ export async function openConsole(options: GlobalOptions, { inBrowser = false } 
   }
   if (ended !== undefined) note(...linesOf(ended.obstacle), 'The console opens in a browser window instead.');
   const console = await runConsole(stateDir, 0);
-  const window = openAppWindow(console.server.newUrl(), () => {
+  // The printed address is the window's own, so no unused token stays in the terminal.
+  const url = console.server.newUrl();
+  const window = openAppWindow(url, () => {
     sayOpen();
-    note(`If you see no window, open this address in any browser: ${console.server.newUrl()}`);
+    note(`If you see no window, open this address in any browser: ${url}`);
   });
   const shown = window.ended.then(async (obstacle) => {
     if (obstacle === null) return;

@@ -24,18 +24,28 @@ export function chooseGraphics(): void {
 }
 
 export function restartIfBlank(window: BrowserWindow, drawn: Promise<void>): void {
-  if (isRestarted) return void drawn.then(remember);
-  if (isRemembered() || app.commandLine.hasSwitch('disable-gpu')) return;
-  window.webContents.once('did-finish-load', () => {
-    // A computer that was slow to load the page is slow to draw it, too.
-    const patienceMs = Math.max(DRAWN_WITHIN_MS, process.uptime() * 1000);
-    const timer = setTimeout(() => {
-      if (window.isDestroyed()) return;
-      // No driver draws a minimized window.
-      if (window.isMinimized()) window.once('restore', () => timer.refresh());
-      else restart();
-    }, patienceMs);
-    void drawn.then(() => clearTimeout(timer));
+  if (!isRestarted && (isRemembered() || app.commandLine.hasSwitch('disable-gpu'))) return;
+  void isDrawnInTime(window, drawn).then((isInTime) => {
+    if (!isInTime && !isRestarted) restart();
+    // If the window is late without the driver too, the cause is another, such as a locked screen.
+    if (isInTime && isRestarted) remember();
+  });
+}
+
+/** Never settles for a window that is closed first. */
+function isDrawnInTime(window: BrowserWindow, drawn: Promise<void>): Promise<boolean> {
+  return new Promise((resolve) => {
+    void drawn.then(() => resolve(true));
+    window.webContents.once('did-finish-load', () => {
+      // A computer that was slow to load the page is slow to draw it, too.
+      const patienceMs = Math.max(DRAWN_WITHIN_MS, process.uptime() * 1000);
+      const timer = setTimeout(() => {
+        if (window.isDestroyed()) return;
+        // No driver draws a minimized window.
+        if (window.isMinimized()) window.once('restore', () => timer.refresh());
+        else resolve(false);
+      }, patienceMs);
+    });
   });
 }
 

@@ -174,8 +174,9 @@ async function showWindow(place: DemoPlace, opened: Opened, newUrl: () => string
     if ('exitCode' in ended) return true;
     note(...linesOf(ended.obstacle), 'The console opens in a browser window instead.');
   }
-  const window = openAppWindow(newUrl(), () =>
-    note(HOW_THE_WINDOW_ENDS, `If you see no window, open this address in any browser: ${newUrl()}`),
+  const url = newUrl();
+  const window = openAppWindow(url, () =>
+    note(HOW_THE_WINDOW_ENDS, `If you see no window, open this address in any browser: ${url}`),
   );
   opened.hold(() => window.close());
   const obstacle = await window.ended;
