@@ -8,8 +8,7 @@ import type { Reporter, TestCase, TestModule, TestSpecification, TestSuite, Vite
 import { filesThatNeedLinux } from './groups.ts';
 import { ALLOW_SKIPS, isAllowedSkip } from './run/skips.ts';
 
-const SKIP_ADVICE =
-  'A skipped test fails the run. Run "npm run test:setup" and the tests as root, or accept the skips: npm run test:system -- --allow-skips';
+const SKIP_ADVICE = `A skipped test fails the run. Run "npm run test:setup" and the tests as root, or accept skips with ${ALLOW_SKIPS}=1.`;
 
 const say = (line: string) => void process.stdout.write(`${line}\n`);
 const testsIn = (modules: readonly TestModule[], state: 'passed' | 'failed' | 'skipped') =>
@@ -46,7 +45,7 @@ export default class CountReporter implements Reporter {
   }
 
   onTestRunEnd(modules: readonly TestModule[], unhandledErrors: readonly unknown[]): void {
-    const allowsAll = process.env[ALLOW_SKIPS] !== undefined;
+    const allowsAll = process.env[ALLOW_SKIPS] === '1';
     // After a failed hook, its tests are skipped.
     const reasons = this.#namePattern ? [] : modules.filter((module) => module.ok()).flatMap(reasonsIn);
     const refused = reasons.filter((reason) => !allowsAll && !isAllowedSkip(reason));

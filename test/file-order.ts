@@ -15,10 +15,10 @@ const LONG_ONES_WITHIN = 0.7;
 export default class FileOrder extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files);
-    const { unit = [], processes = [] } = Object.groupBy(sorted, ({ project }) =>
-      project.name === 'system' ? 'processes' : 'unit',
+    const { unit = [], system = [] } = Object.groupBy(sorted, ({ project }) =>
+      project.name === 'system' ? 'system' : 'unit',
     );
-    const folders = Map.groupBy(processes, ({ moduleId }) =>
+    const folders = Map.groupBy(system, ({ moduleId }) =>
       needsTurn(moduleId) ? relative(process.cwd(), moduleId).split('/', 2).join('/') : 'without a turn',
     );
     const spread = [...folders].flatMap(([folder, ofFolder]) => {

@@ -31,7 +31,7 @@ backups:
 `;
 
 /** The first release that has all of the commands below, and the latest. */
-const STORING = [COMMIT_OF['0.2.0'], PREVIOUS_RELEASE];
+const UPGRADED_RELEASES = [COMMIT_OF['0.2.0'], PREVIOUS_RELEASE];
 
 const WRITES = [
   'host label host-1 rack=r1',
@@ -86,7 +86,7 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
   }
 
   afterAll(async () => {
-    for (const state of ['state', ...STORING.map((release) => `${release}/state`)])
+    for (const state of ['state', ...UPGRADED_RELEASES.map((release) => `${release}/state`)])
       if (existsSync(join(place, state, 'lab'))) await run('lab down --yes', undefined, state);
     rmSync(place, { recursive: true });
   }, 60_000);
@@ -139,7 +139,7 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
     await run('lab down --yes');
   });
 
-  test.for(STORING)(
+  test.for(UPGRADED_RELEASES)(
     'reads all that %s has stored, and replaces its nodes in turn',
     {
       timeout: 300_000,

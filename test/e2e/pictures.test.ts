@@ -3,7 +3,7 @@
  *
  *     SYNOD_PICTURES=rewrite npm test -- test/e2e/pictures.test.ts
  *
- * and review the pictures as part of the change. Another Chromium draws letters differently, so only the one that made them compares.
+ * and review the pictures as part of the change. Another Chromium may draw letters differently, so there a difference only skips the test.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -76,7 +76,6 @@ describe.skipIf(!hasChromium || !existsSync(join(app, 'index.html')))('each scre
 
   it.for([...looks, ...others])('looks as before, $colorScheme at $width', async ({ colorScheme, width }, { skip }) => {
     const version = readFileSync(madeBy, 'utf8').trim();
-    if (browser.version() !== version) skip(allowedSkips.otherChromium);
     const look = { colorScheme, width, height: 900, timezoneId: 'UTC', stillAtUnixMs: AT };
     const { page, context } = await openConsole(browser, engine.url, look);
     await page.emulateMedia({ reducedMotion: 'reduce' });
@@ -87,7 +86,11 @@ describe.skipIf(!hasChromium || !existsSync(join(app, 'index.html')))('each scre
       await page.setViewportSize({ width, height: screen === 'gallery' ? GALLERY_HEIGHT : 900 });
       await page.goto(`${engine.url}/#/${screen}`);
       const name = `${screen.replace(/\/[ch]-\w+\//, '-')}-${colorScheme}-${width}.png`;
-      await expectSame(page, name);
+      await expectSame(page, name).catch(async (error: unknown) => {
+        await context.close();
+        skip(browser.version() !== version, allowedSkips.otherChromium);
+        throw error;
+      });
     }
     await context.close();
   });

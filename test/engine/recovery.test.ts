@@ -18,7 +18,6 @@ import type { EngineResources } from '../../electron/engine/engine.ts';
 import { labUp } from '../../electron/engine/lab/lab.ts';
 import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
 import type { LabState } from '../../electron/engine/lab/lab-state.ts';
-import { freePorts } from '../fixtures/free-ports.ts';
 import { slowTimeouts } from '../fixtures/light.ts';
 import { releasedBundle, hasReleased, COMMIT_OF } from '../fixtures/released-bundle.ts';
 import { until } from '../fixtures/until.ts';
@@ -95,9 +94,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
       hostIds.push(
         (await trusted(under.client, { name: host.name, ...login, ...(await answerAgain(host.name)) })).hostId,
       );
-    // Every lab has the same addresses, so another test would take the usual ports while these nodes are down.
-    const [peerPort = null, clientPort = null] = await freePorts(2);
-    const created = await under.client.clusters.create({ name, hostIds, peerPort, clientPort });
+    const created = await under.client.clusters.create({ name, hostIds, peerPort: null, clientPort: null });
     await succeeded(under.client, created.operationId);
     clusterId = created.clusterId;
     clients = await DemoCluster.connect(under.client);

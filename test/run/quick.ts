@@ -5,12 +5,13 @@
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { testFiles } from '../groups.ts';
 import { BUILD, isLinux, runScript, say, testRun, VITEST } from './test-run.ts';
 
 const ALL_BUT_SYSTEM = ['--project=!system', '--reporter=minimal', '--reporter=./test/count-reporter.ts'];
 const PERSONAL_VARIABLES = /^(XDG_\w+|SSH_\w+|SYNOD_STATE|(WAYLAND_)?DISPLAY|DBUS_\w+|\w+_proxy)$/i;
 
-/** No test can read or change the user's own settings, keys and clusters. */
+/** The tests then cannot read or change the user's own settings, keys and clusters. */
 function withEmptyHome(): NodeJS.ProcessEnv {
   const kept = Object.entries(process.env).filter(([name]) => !PERSONAL_VARIABLES.test(name));
   return { ...Object.fromEntries(kept), HOME: mkdtempSync(join(tmpdir(), 'home-')) };
@@ -32,7 +33,13 @@ async function runAll(): Promise<boolean> {
   return isChecked && isTested;
 }
 
+/** System tests keep the home folder, which has the set-up's programs and npm's settings. */
+function runChosen(words: readonly string[]): Promise<boolean> {
+  const hasSystemTest = testFiles.system?.some((file) =>
+    words.some((word) => file.includes(word) || word.endsWith(file)),
+  );
+  return runScript([...VITEST, ...words], hasSystemTest ? process.env : withEmptyHome());
+}
+
 const chosen = process.argv.slice(2);
-await testRun(
-  async () => (await runScript(BUILD)) && (chosen.length === 0 ? runAll() : runScript([...VITEST, ...chosen])),
-);
+await testRun(async () => (await runScript(BUILD)) && (chosen.length === 0 ? runAll() : runChosen(chosen)));

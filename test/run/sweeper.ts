@@ -4,7 +4,8 @@
  * ends all the rest and deletes the run's folder.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { labRootOf } from '../../electron/engine/lab/lab-processes.ts';
@@ -45,13 +46,13 @@ async function noteLabFolder(pid: number): Promise<void> {
     folders.add(root);
 }
 
-function withoutOwner(): number[] {
+function orphanedPids(): number[] {
   const all = processesOf(runId);
   const pids = new Set(all.map(({ pid }) => pid));
   return all.filter(({ ownerPid }) => !pids.has(ownerPid)).map(({ pid }) => pid);
 }
 
-function removeFolder(folder: string): void {
+async function removeFolder(folder: string): Promise<void> {
   // proc(5): the second field is the mount point, with octal escapes.
   const unescape = (text: string) =>
     text.replaceAll(/\\(\d{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
@@ -61,7 +62,7 @@ function removeFolder(folder: string): void {
   for (const mount of mounts.reverse()) if (mount.startsWith(`${folder}/`)) execFileSync('umount', ['--lazy', mount]);
   // Tests close folders on purpose. Files keep their modes, because some are hard links into the checkout.
   spawnSync('find', [folder, '-type', 'd', '!', '-perm', '-700', '-exec', 'chmod', 'u+rwx', '{}', ';']);
-  rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+  await rm(folder, { recursive: true, force: true, maxRetries: 3 });
 }
 
 function complain(error: unknown): void {
@@ -73,8 +74,8 @@ process.stderr.on('error', () => {});
 const run = new AbortController();
 process.stdin.resume().once('close', () => run.abort());
 while (await pause(SWEEP_EVERY_MS, true, { signal: run.signal }).catch(() => false))
-  await endProcesses(withoutOwner).catch(complain);
+  await endProcesses(orphanedPids).catch(complain);
 
 await endProcesses(() => processesOf(runId).flatMap(({ pid }) => (pid === runPid ? [] : pid))).catch(complain);
 if (process.getuid?.() === 0) await cleanUpDeadLabs().catch(complain);
-for (const folder of folders) removeFolder(folder);
+for (const folder of folders) await removeFolder(folder).catch(complain);

@@ -55,7 +55,11 @@ function startSweeper(folder: string): () => Promise<number> {
   // Detached, so that a signal for the whole process group spares it.
   const sweeper = spawn(process.execPath, words, { detached: true, stdio: ['pipe', 'ignore', 'inherit'] });
   const exited = once(sweeper, 'exit');
-  ownProcessesFromNow(runId);
+  try {
+    ownProcessesFromNow(runId);
+  } catch (error) {
+    say(`A failed test may leave processes behind, because util-linux's prlimit cannot mark them: ${String(error)}`);
+  }
   return async () => {
     sweeper.stdin.destroy();
     await exited;

@@ -24,10 +24,8 @@ describe.runIf(hasEtcdctl)('the runbooks', { timeout: 400_000 }, () => {
 
   beforeAll(async () => {
     await site.open();
-    // Other tests' labs have the same addresses, and one of them needs the standard ports.
-    const ports = '--peer-port 17790 --client-port 17789';
     await site.succeeds(
-      `synod cluster create orders --hosts db1,db2,db3 ${ports} --quota 8MiB --data-dir db1=${site.dir}/small`,
+      `synod cluster create orders --hosts db1,db2,db3 --quota 8MiB --data-dir db1=${site.dir}/small`,
     );
     testbed = { site, client: await site.newClient() };
     await testbed.client.put('first', 'kept');

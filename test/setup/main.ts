@@ -109,6 +109,8 @@ if (queues.flat().length === 0) say('All that the system tests need is installed
 else {
   say(`This ${dryRun ? 'would' : 'will'} be installed, which takes some minutes. No service is enabled or started.`);
   for (const { name, details } of queues.flat()) say(`- ${name}: ${details}`);
+  if (!dryRun && packages.length > 0)
+    say('If you interrupt this, run it again before apt or dpkg, which would enable the half-installed services.');
   if (!dryRun) await Promise.all(queues.map(installInTurn));
   if (process.exitCode)
     say('Run this command again when the cause is mended. Until then, some system tests are skipped.');

@@ -204,7 +204,7 @@ describe('what is left behind', () => {
     const other = () => join(folder, 'other');
     afterEach(async () => void (await labDown(other())));
 
-    it('another lab of this user on the same addresses, and on a port that was ours', async () => {
+    it('another lab of this user on a port that was ours', async () => {
       const lab = await up(2);
       const beside = await labUp({ root: other(), hosts: 2, server: labServer });
       await labDown(root);
@@ -215,7 +215,7 @@ describe('what is left behind', () => {
     });
 
     // As root we could ask whose process it is. An ordinary user cannot: so the one who looks is the other user.
-    it('a lab of another user on the same addresses', async ({ skip }) => {
+    it('a lab of another user on a port that was ours', async ({ skip }) => {
       if (process.getuid?.() !== 0) return skip('skipped: only root can start something as another user');
       const ours = await up(2);
       const home = join(folder, 'nobody');
@@ -225,7 +225,7 @@ describe('what is left behind', () => {
       const script = fileURLToPath(new URL('lab-of-another-user.ts', import.meta.url));
       const places = JSON.stringify(ours.hosts.map(({ address, sshPort }) => ({ address, port: sshPort })));
       const { stdout } = await run(process.execPath, [script, join(home, 'lab'), places], { uid: NOBODY, gid: NOBODY });
-      expect(JSON.parse(stdout)).toEqual({ hosts: ours.hosts.map(({ address }) => address), residue: [] });
+      expect(JSON.parse(stdout)).toEqual({ hosts: expect.not.arrayContaining([ours.hosts[0]?.address]), residue: [] });
     });
   });
 
