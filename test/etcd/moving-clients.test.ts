@@ -154,7 +154,6 @@ describe.skipIf(!hasEtcd || !hasEtcdctl)("etcd's clients (needs etcd and etcdctl
     await old.stop();
     const node = await nodeEndpoint();
     // Synod's test write and its deletion take two revisions.
-
     expect(await stateAt(node)).toEqual({ ...before, revision: before.revision + 2 });
     await ctl(node, 'put app/c 1');
     const events = await resumed(node, 4);
