@@ -6,7 +6,7 @@
 import { accessSync, constants } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { app, type BrowserWindow, dialog, ipcMain, Menu, nativeTheme, safeStorage } from 'electron';
+import { app, type BrowserWindow, dialog, ipcMain, Menu, safeStorage } from 'electron';
 import { resolveStateDir } from '../cli/state-dir.ts';
 import { makePrivateFolder } from '../engine/computer/private-files.ts';
 import { desktop } from '../engine/computer/system.ts';
@@ -20,6 +20,7 @@ import { hasOverlongLink, screenLinkIn } from './screen-link.ts';
 import { type Sealing, sealingOf } from './sealing.ts';
 import { SecretFile } from './secret-file.ts';
 import { lockDownSession, registerAppProtocol } from './security.ts';
+import { followTheme } from './theme.ts';
 import { createWindow, raise, whenDrawn } from './window.ts';
 
 const here = fileURLToPath(new URL('.', import.meta.url));
@@ -30,6 +31,7 @@ function start(sealing: Sealing | null, firstLink: string | null): BrowserWindow
   const appDir = join(here, '../app');
   registerAppProtocol(appDir);
   lockDownSession(appDir);
+  followTheme();
   const secrets = new SecretFile(join(stateDir, 'secrets.json'), sealing);
   const engine = new EngineProcess({ script: join(here, 'engine.js'), stateDir, distDir, secrets });
   const open = (link: string | null) =>
@@ -52,9 +54,6 @@ function start(sealing: Sealing | null, firstLink: string | null): BrowserWindow
   if (app.isPackaged && desktop.registersOwnLinks) app.setAsDefaultProtocolClient('synod');
   quitInOrder(engine, () => window);
   ipcMain.on('synod:show', () => show(null));
-  ipcMain.on('synod:theme', (_event, theme: unknown) => {
-    nativeTheme.themeSource = theme === 'dark' || theme === 'light' ? theme : 'system';
-  });
   app.on('second-instance', (_event, words) => show(screenLinkIn(words)));
   app.on('open-url', (_event, url) => show(screenLinkIn([url])));
   app.on('activate', () => show(null));
@@ -100,6 +99,7 @@ function main(): void {
   }
   try {
     if (!claimStateFolder()) {
+      reportToCommand('quit');
       app.quit();
       return;
     }

@@ -34,7 +34,7 @@ export async function startXvfb(home: string, { width, height }: Size): Promise<
   return { server, env: { DISPLAY: `:${number}` }, pixels };
 }
 
-/** It has no keyboard and no pointer. Without them Electron crashes at a dialog of the system, and at the end of its exit. */
+/** It has no keyboard and no pointer. Without them Electron crashes at the end of its exit. */
 export async function startWeston(home: string, { width, height }: Size): Promise<Display> {
   const env = { XDG_RUNTIME_DIR: home, XDG_SESSION_TYPE: 'wayland', WAYLAND_DISPLAY: 'screen' };
   const options = { env: { PATH: process.env['PATH'], HOME: home, ...env } };

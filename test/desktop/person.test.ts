@@ -68,6 +68,8 @@ describe.skipIf(obstacle !== '')('a person at the desktop application', { timeou
     for (const theme of ['light', 'dark', 'system']) {
       await page.getByRole('button', { name: `Change to ${theme}` }).click();
       await expect.poll(() => running.app.evaluate(({ nativeTheme }) => nativeTheme.themeSource), PATIENCE).toBe(theme);
+      // For the first frames of the next window.
+      expect(readFileSync(`${desk.home}/.local/state/synod/desktop/theme`, 'utf8')).toBe(theme);
     }
   });
 

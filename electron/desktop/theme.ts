@@ -1,0 +1,25 @@
+/** The page's theme, for the window around it. It is kept in a file, because the window is made before the page runs. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { app, ipcMain, nativeTheme } from 'electron';
+
+const themeIn = (given: unknown) => (given === 'dark' || given === 'light' ? given : 'system');
+
+/** Must run before a window is made, or its first frames have the system's theme. */
+export function followTheme(): void {
+  const path = join(app.getPath('userData'), 'theme');
+  try {
+    nativeTheme.themeSource = themeIn(readFileSync(path, 'utf8'));
+  } catch {
+    // None was chosen.
+  }
+  ipcMain.on('synod:theme', (_event, given: unknown) => {
+    if (themeIn(given) === nativeTheme.themeSource) return;
+    nativeTheme.themeSource = themeIn(given);
+    try {
+      writeFileSync(path, nativeTheme.themeSource);
+    } catch {
+      // The page remembers it too, and tells it at the next start.
+    }
+  });
+}
