@@ -1,5 +1,5 @@
 /**
- * `npm run check`: types, lint, format, layers, dead code; all at once, in well under a minute. Each failure prints what its
+ * `npm run check`: types, lint, format, layers, dead code; side by side. Each failure prints what its
  * tool said; the exit code is 1 when any failed.
  */
 import { spawn } from 'node:child_process';
@@ -16,7 +16,7 @@ interface Check {
 const fromNothing = process.env['CI'] === undefined ? [] : ['--force'];
 
 const checks: readonly Check[] = [
-  { name: 'types', command: ['tsc', '-b', '--singleThreaded', ...fromNothing] },
+  { name: 'types', command: ['tsc', '-b', '.', 'app', 'cluster-node/paxos', '--singleThreaded', ...fromNothing] },
   { name: 'lint', command: ['oxlint', '--type-aware', '--deny-warnings'], mustSay: /on [1-9]\d* files/ },
   { name: 'format', command: ['biome', 'format', '.'], mustSay: /Checked [1-9]\d* files/ },
   {
