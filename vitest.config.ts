@@ -6,7 +6,8 @@ import { DEADLINE_MS } from './test/fixtures/until.ts';
 import { testFiles } from './test/groups.ts';
 import { CORES } from './test/turns.ts';
 
-const unit = { maxWorkers: CORES, setupFiles: ['./test/costs/meter-worker.ts'] };
+/** These mostly compute, and take as long as the machine is slow. Their timeout only ends one that hangs. */
+const unit = { testTimeout: 300_000, maxWorkers: CORES, setupFiles: ['./test/costs/meter-worker.ts'] };
 /** Node loads the modules itself. Vite would turn each use of an import into a call, and keep no compiled code. */
 const native = { experimental: { viteModuleRunner: false, nodeLoader: false } };
 
@@ -28,7 +29,7 @@ export default defineConfig({
       { extends: true, test: { ...unit, name: 'unit-isolated', include: testFiles['unit-isolated'] ?? [] } },
       {
         extends: true,
-        test: { ...unit, ...native, name: 'simulation', include: testFiles.simulation ?? [], testTimeout: 600_000 },
+        test: { ...unit, ...native, name: 'simulation', include: testFiles.simulation ?? [] },
       },
       {
         extends: true,

@@ -7,7 +7,7 @@ const root = join(import.meta.dirname, '..');
 /** Tests in test/ that run within one process. */
 const WITHIN_ONE_PROCESS =
   /^test\/(costs\/|docs\/|scenarios\/|simulation\/fleet\/(?!stories\/|host\/)|etcd\/model|released\/(recordings|notes)|bench\/clients\/results|bench\/node\/(figures|http2-frames))/;
-const SIMULATED_SAMPLES = /^test\/simulation\/(?!fleet\/)|\/fleet\/fleet\.test\.ts$/;
+const SIMULATED_SAMPLES = /^test\/simulation\/(?!fleet\/|controls\.)|\/fleet\/fleet\.test\.ts$/;
 const STARTS_PROCESSES = /from 'node:child_process'/;
 const REPLACES_MODULES_OR_GLOBALS =
   /vi\.(mock|stubGlobal|useFakeTimers)\(|import \* as \w+ from '\..*vi\.spyOn|virtual-time\.ts'/s;

@@ -288,7 +288,7 @@ test('many long alerts still fit the frame between nodes', async () => {
 const [MINUTE, HOUR] = [60_000, 3_600_000];
 const seeds = (process.env['SYNOD_ALERT_SEEDS'] ?? '1').split(',').map(Number);
 
-test.each(seeds)('a day of flapping links and failing receivers, seed %i', { timeout: 120_000 }, async (seed) => {
+test.each(seeds)('a day of flapping links and failing receivers, seed %i', async (seed) => {
   const random = new Random(seed);
   const site = await calm(3);
   const outages: { fromMs: number; toMs: number }[] = [];

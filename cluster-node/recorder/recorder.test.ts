@@ -44,9 +44,7 @@ async function record(seconds: number, figures: Partial<Measurement> = {}): Prom
   await recorder.written();
 }
 
-test('the last hour is kept by the second, and the time before it by ten seconds with their peaks', {
-  timeout: 120_000,
-}, async () => {
+test('the last hour is kept by the second, and the time before it by ten seconds with their peaks', async () => {
   await record(1, { commitP99Ms: 900, writes: 1 });
   for (let batch = 0; batch < 70; batch++) await record(100, { writes: 2 });
   const samples = (await read()).samples.map((packed) => unpack(...packed));

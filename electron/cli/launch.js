@@ -123,7 +123,7 @@ function hasInstalledAll() {
 }
 
 async function install() {
-  say('installing the dependencies (once, about half a minute)');
+  say('installing the dependencies (once, about a minute)');
   // All set explicitly, because npm passes its options to child processes: this may run within `npm install -g`.
   const here = ['--location=project', '--no-global', '--include=dev', '--include=optional', '--ignore-scripts'];
   const quiet = ['--no-audit', '--no-fund', '--loglevel', 'error'];

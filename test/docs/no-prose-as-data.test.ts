@@ -90,7 +90,7 @@ function offending(source: string, name = 'example.ts'): string[] {
   return found;
 }
 
-it('no code of the product reads the words of a message', { timeout: 60_000 }, () => {
+it('no code of the product reads the words of a message', () => {
   const files = globSync('{app,electron,cluster-node}/**/*.{ts,tsx}', { cwd: root }).filter(
     (file) => !/\.test\.|contract\/etcd\/|\/earlier-releases\.ts$/.test(file),
   );

@@ -38,9 +38,7 @@ async function folder() {
   return { storage, check, snapshot: store.pathOf(3) };
 }
 
-test('a damaged sealed segment loses no promise, and is dropped only for a sound snapshot', {
-  timeout: 60_000,
-}, async () => {
+test('a damaged sealed segment loses no promise, and is dropped only for a sound snapshot', async () => {
   const { storage, check, snapshot } = await folder();
   expect(storage.recovered).toEqual({ promised: 3073, decidedUpTo: 3, accepted: [], faulty: [] });
   expect([storage.sealed.upTo, storage.damages]).toEqual([2, []]);

@@ -292,7 +292,7 @@ test('small histories of a key, good and bad, are judged as by trying every orde
   expect(Math.min(counts.ok, counts.violation)).toBeGreaterThan(2000);
 });
 
-test('thousands of operations of 8 clients on one key, many of them open', { timeout: 60_000 }, () => {
+test('thousands of operations of 8 clients on one key, many of them open', () => {
   const random = new Random(5);
 
   for (const values of [0, 4]) {

@@ -12,7 +12,7 @@ const FIRST_SEEDS: Partial<Record<string, number>> = {
 /** A node has accepted what another's decided log contradicts; one against one. */
 const RARE_SEEDS = [101, 32];
 
-describe('simulated disks that forget', { timeout: 120_000 }, () => {
+describe('simulated disks that forget', () => {
   it('let no replica serve that differs, are named, and raise no false alarm', () => {
     const outcomes = outcomesOf(simulateForgetting, { firstSeed: 1, seeds: SEEDS });
     outcomes.push(...[...RARE_SEEDS, ...Object.values(FIRST_SEEDS)].map((seed) => simulateForgetting(seed as number)));

@@ -13,7 +13,7 @@ const WITHOUT_A_LINE = [
   'Write a key and read it from every node',
 ];
 
-test('each change runs the steps that its preview has shown', { timeout: 300_000 }, async () => {
+test('each change runs the steps that its preview has shown', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'synod-previews-'));
   const worker = new Worker(new URL('./worker.ts', import.meta.url), { workerData: folder });
   onTestFinished(async () => {

@@ -5,7 +5,7 @@ import { simulateRecovery } from './simulate-recovery.ts';
 
 const SEEDS = 20;
 
-describe('a simulated recovery', { timeout: 60_000 }, () => {
+describe('a simulated recovery', () => {
   it(`keeps its promises in ${SEEDS} seeds, in some of which former members serve beside it until they are told`, () => {
     const outcomes = outcomesOf(simulateRecovery, { firstSeed: 1, seeds: SEEDS });
     expect(outcomes.filter(({ violation }) => violation !== null)).toEqual([]);
