@@ -4,6 +4,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { _electron, type ElectronApplication, type Page } from 'playwright-core';
 import { STARTED_BY_COMMAND } from '../../electron/cli/electron-line.ts';
@@ -47,7 +48,7 @@ export class Desk {
 
   private constructor(home: string, display: Display) {
     this.home = home;
-    this.env = { PATH: process.env['PATH'] ?? '', HOME: home, LANG: 'C.UTF-8', ...display.env };
+    this.env = { PATH: process.env['PATH'] ?? '', HOME: home, TMPDIR: tmpdir(), LANG: 'C.UTF-8', ...display.env };
     this.#programs = [display.server];
     this.#display = display;
   }
