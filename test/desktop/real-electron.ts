@@ -83,7 +83,8 @@ export class Desk {
 
   close(): void {
     for (const program of this.#programs.toReversed()) program.kill();
-    rmSync(this.home, { recursive: true, force: true, maxRetries: 5 });
+    // rmSync stops without an error at a file that the display server has just removed.
+    while (existsSync(this.home)) rmSync(this.home, { recursive: true, force: true, maxRetries: 5 });
   }
 }
 
