@@ -54,7 +54,7 @@ export class Desk {
   }
 
   static async open({ kind = 'x11', width = 1920, height = 1080 }: DeskOptions = {}): Promise<Desk> {
-    const home = ownFolder('synod-desk-');
+    const home = ownFolder('sy-');
     const desk = new Desk(home, await (kind === 'x11' ? startXvfb : startWeston)(home, { width, height }));
     // Sizes, focus and minimized windows are a window manager's business.
     if (kind === 'x11') desk.start('openbox');

@@ -8,7 +8,7 @@ import { root } from '../fixtures/built.ts';
 import { findElectron } from '../setup/places.ts';
 import { newRunId, ownProcessesFromNow } from './process-marks.ts';
 
-/** The nodes' unix sockets lie deep below the run's folder, and their paths may have 107 bytes. */
+/** The nodes' unix sockets lie deep below the run's folder, and their paths may have 100 bytes. */
 const LONGEST_PARENT_BYTES = 16;
 
 export const isLinux = process.platform === 'linux';

@@ -8,10 +8,12 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { hostLayout, nodeLayout } from '../../cluster-node/contract/host-layout.ts';
+import { SOCKET_PATH_MAX_BYTES } from '../../cluster-node/supervisor/control.ts';
 import { labDown, labStatus, labUp } from '../../electron/engine/lab/lab.ts';
 import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
 import { findLabProcesses } from '../../electron/engine/lab/lab-processes.ts';
-import { type LabState, LONGEST_ROOT_BYTES } from '../../electron/engine/lab/lab-state.ts';
+import { type LabState, LONGEST_ROOT_BYTES, labLayout } from '../../electron/engine/lab/lab-state.ts';
 import { labResidue } from '../../electron/engine/lab/residue.ts';
 import { sh } from '../../electron/engine/ssh/basics/shell-command.ts';
 import { SshPool } from '../../electron/engine/ssh/pool.ts';
@@ -185,6 +187,20 @@ describe('what is left behind', () => {
     await symlink(join(folder, 'elsewhere'), root);
     await expect(up(1)).rejects.toThrow('behind a link');
     await rm(root);
+  });
+
+  it("leaves room for its nodes' sockets, whatever the length of the state folder", () => {
+    for (let length = 1; length < 80; length++) {
+      const home = labLayout(labRootFor(`/${'s'.repeat(length)}`)).home('host-99');
+      const socket = join(home, hostLayout.nodeDir('n-aaaaaaaa'), nodeLayout.supervisorSocket);
+      expect(socket.length, socket).toBeLessThanOrEqual(SOCKET_PATH_MAX_BYTES);
+    }
+  });
+
+  it('stays in the longer folder where an earlier release has made it', async () => {
+    const stateDir = `${folder}/`.padEnd(LONGEST_ROOT_BYTES - '/lab'.length, 's');
+    await mkdir(join(stateDir, 'lab'), { recursive: true });
+    expect(labRootFor(stateDir)).toBe(join(stateDir, 'lab'));
   });
 
   it('lies in a short folder of its own where the state folder is a long way down', async () => {

@@ -1,5 +1,5 @@
 /**
- * The folder of a demo. It contains everything that the demo creates, so deleting it removes the demo. If a demo is
+ * The folder of a demo. With its lab, it contains everything that the demo creates. If a demo is
  * killed, the next one recognises the folder by its owner's process identity and cleans up.
  */
 import { lstatSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
@@ -10,7 +10,7 @@ import { identify, isAlive, type ProcessIdentity, processIdentitySchema } from '
 
 const PREFIX = 'synod-demo-';
 const OWNER_FILE = 'owner.json';
-const MAX_PARENT_BYTES = 27;
+const MAX_PARENT_BYTES = 60;
 
 export interface DemoPlace {
   readonly root: string;
@@ -40,7 +40,7 @@ export async function abandonedPlaces(): Promise<DemoPlace[]> {
   return abandoned;
 }
 
-/** Paths of Unix sockets are limited to about 100 bytes, so a long temporary folder (as on macOS) is not used. */
+/** The path of the engine's socket is limited to about 100 bytes. The lab finds a short folder by itself. */
 function parentFolder(): string {
   const preferred = realpathSync(tmpdir());
   return preferred.length <= MAX_PARENT_BYTES ? preferred : realpathSync('/tmp');

@@ -11,7 +11,7 @@ import { FailureError } from '../failures/failure.ts';
 export const LAB_ROOT_VARIABLE = 'SYNOD_LAB_ROOT';
 export const LAB_HOST_VARIABLE = 'SYNOD_LAB_HOST';
 
-/** Maximum length of the root's path. It contains unix sockets of nodes, whose paths may have at most 107 bytes. */
+/** Maximum length of the root's path. A new lab gets a shorter one: see lab-place.ts. */
 export const LONGEST_ROOT_BYTES = 55;
 
 const portSchema = z.number().int().min(1).max(65535);
@@ -42,7 +42,7 @@ export const labStateSchema = z.object({
 export type LabState = z.infer<typeof labStateSchema>;
 
 /**
- * Paths in a lab's folder. Home folders have short names, because the paths of unix sockets may have at most 107
+ * Paths in a lab's folder. Home folders have short names, because the paths of unix sockets may have at most 100
  * bytes.
  */
 export const labLayout = (root: string) =>
