@@ -57,6 +57,10 @@ export default class CountReporter implements Reporter {
       say(SKIP_ADVICE);
       process.exitCode = 1;
     }
+    if (this.#namePattern && testsIn(modules, 'passed').length + testsIn(modules, 'failed').length === 0) {
+      say(`FAIL no test that matches ${String(this.#namePattern)} was run`);
+      process.exitCode = 1;
+    }
     // A file that does not load, or a hook that fails, fails without a failed test.
     const brokenFiles = modules.filter((module) => !module.ok() && testsIn([module], 'failed').length === 0);
     const failed = testsIn(modules, 'failed').length + brokenFiles.length + unhandledErrors.length + refused.length;

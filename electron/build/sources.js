@@ -15,7 +15,9 @@ import { join } from 'node:path';
 export function sourcesDigest(root) {
   const hash = createHash('sha256').update(readFileSync(join(root, 'package.json')));
   const visit = (/** @type {string} */ name) => {
-    const stat = statSync(join(root, name));
+    const stat = statSync(join(root, name), { throwIfNoEntry: false });
+    // A link that leads nowhere, such as an editor's lock.
+    if (stat === undefined) return;
     if (stat.isDirectory()) for (const inner of readdirSync(join(root, name)).sort()) visit(`${name}/${inner}`);
     else if (!/\.test\.tsx?$/.test(name)) hash.update(`${name} ${stat.size} ${stat.mtimeMs}\n`);
   };

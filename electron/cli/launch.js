@@ -19,6 +19,7 @@ import { LAUNCHER_VARIABLE, LINE_FD, TOLD } from './launcher-line.js';
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 /** The desktop package has the built programs right in its folder. */
 const dist = existsSync(join(root, 'build.json')) ? root : join(root, 'dist');
+const firstParentPid = process.ppid;
 const ENDING = ['SIGINT', 'SIGTERM', 'SIGHUP'];
 /**
  * The engine creates many short-lived objects. At most 16 MB save a tenth of its memory without costing time, and at least as much
@@ -208,6 +209,13 @@ function handOverCommand(words) {
   });
 }
 
+/** npm passes SIGTERM only to its shell, which dies alone. A test run would go on without anybody waiting for it. */
+function handOverScript(script) {
+  const child = handOver(script);
+  if (process.env['npm_lifecycle_event']?.startsWith('test'))
+    setInterval(() => process.ppid === firstParentPid || child.kill('SIGTERM'), 500).unref();
+}
+
 function hasTerminal() {
   try {
     closeSync(openSync('/dev/tty', 'r'));
@@ -232,7 +240,7 @@ else await start();
 async function start() {
   await prepare({ build: first !== '--run' });
   const completion = join(dist, `cli/completion.${rest[0]}`);
-  if (first === '--run') handOver(rest);
+  if (first === '--run') handOverScript(rest);
   else if (first === 'completion' && args.length === 2 && existsSync(completion))
     process.stdout.write(readFileSync(completion));
   else if (first !== '--prepare-only') handOverCommand(args);

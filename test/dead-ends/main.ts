@@ -46,6 +46,8 @@ else await search(process.argv.slice(2));
 
 async function search(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({ args: [...args], options });
+  for (const name of ['steps', 'sample', 'seed', 'players'] as const)
+    if (!/^\d+$/.test(values[name] ?? '0')) throw new Error(`--${name} takes a whole number`);
   const seed = Number(values.seed ?? randomInt(1, 2 ** 31));
   const pairs = pairsOf(
     values.change?.split(',') ?? Object.keys(changes),
@@ -97,7 +99,7 @@ async function search(args: readonly string[]): Promise<void> {
   const kills = [...results.values()].filter(({ wasInterrupted }) => wasInterrupted).length;
   const summary = `${results.size} trials with the seed ${seed}, ${kills} kills, ${deadEnds.length} dead ends`;
   process.stdout.write(`${values.json ? JSON.stringify({ seed, trials: results.size, kills, deadEnds }) : summary}\n`);
-  if (deadEnds.length > 0) process.exitCode = 1;
+  if (deadEnds.length > 0 || results.size === 0) process.exitCode = 1;
 }
 
 /** null: the whole search. */

@@ -4,7 +4,8 @@
  */
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, normalize } from 'node:path';
+import { root } from '../fixtures/built.ts';
 import { testFiles } from '../groups.ts';
 import { BUILD, isLinux, runScript, say, testRun, VITEST } from './test-run.ts';
 
@@ -33,11 +34,16 @@ async function runAll(): Promise<boolean> {
   return isChecked && isTested;
 }
 
-/** System tests keep the home folder, which has the set-up's programs and npm's settings. */
-function runChosen(words: readonly string[]): Promise<boolean> {
-  const hasSystemTest = testFiles.system?.some((file) =>
-    words.some((word) => file.includes(word) || word.endsWith(file)),
-  );
+async function runChosen(words: readonly string[]): Promise<boolean> {
+  const optionsAt = words.findIndex((word) => word.startsWith('-'));
+  const names = words.slice(0, optionsAt < 0 ? undefined : optionsAt);
+  const isAmong = (name: string, files: readonly string[] = []) =>
+    files.some((file) => join(root, file).includes(normalize(name.replace(/:\d+$/, ''))));
+  const unknown = names.filter((name) => !isAmong(name, Object.values(testFiles).flat()));
+  for (const name of unknown) say(`No test file matches "${name}".`);
+  if (unknown.length > 0) return false;
+  // System tests keep the home folder, which has the set-up's programs and npm's settings.
+  const hasSystemTest = names.some((name) => isAmong(name, testFiles.system));
   return runScript([...VITEST, ...words], hasSystemTest ? process.env : withEmptyHome());
 }
 

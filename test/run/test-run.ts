@@ -1,7 +1,8 @@
 /** What the test commands share: a temporary folder, programs that run in it, and an end that leaves nothing behind. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { chmodSync, realpathSync, rmSync } from 'node:fs';
+import { mkdtemp } from 'node:fs/promises';
 import { constants, tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { root } from '../fixtures/built.ts';
@@ -26,7 +27,10 @@ export async function testRun(tests: () => Promise<boolean>): Promise<never> {
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, interrupt);
     process.stdout.on('error', () => interrupt('SIGPIPE'));
   });
-  const folder = makeFolder();
+  const folder = await makeFolder().catch(({ message }: Error) => {
+    say(`The tests cannot make their temporary folder: ${message}. Set TMPDIR to a folder that you can write to.`);
+    return process.exit(1);
+  });
   const cleanUp = isLinux ? startSweeper(folder) : async () => (rmSync(folder, { recursive: true, maxRetries: 3 }), 0);
   const electron = findElectron();
   Object.assign(process.env, {
@@ -39,10 +43,10 @@ export async function testRun(tests: () => Promise<boolean>): Promise<never> {
   process.exit(Math.max(exitCode, await cleanUp()));
 }
 
-function makeFolder(): string {
+async function makeFolder(): Promise<string> {
   const preferred = realpathSync(tmpdir());
   const parent = isLinux && Buffer.byteLength(preferred) > LONGEST_PARENT_BYTES ? realpathSync('/tmp') : preferred;
-  const folder = mkdtempSync(join(parent, 'sy-'));
+  const folder = await mkdtemp(join(parent, 'sy-'));
   // Root runs some programs as other users. They get what /tmp would give them.
   if (process.getuid?.() === 0) chmodSync(folder, 0o1777);
   return folder;

@@ -100,9 +100,10 @@ async function installInTurn(installations: readonly Installation[]): Promise<vo
 
 const { dryRun } = new Command('npm run test:setup --')
   .description('Installs what the system tests need. It enables and starts no service.')
-  .option('--dry-run', 'only say what would be installed')
+  // Without "--" before it, npm takes the option for itself.
+  .option('--dry-run', 'only say what would be installed', process.env['npm_config_dry_run'] === 'true')
   .parse()
-  .opts<{ dryRun?: true }>();
+  .opts<{ dryRun: boolean }>();
 
 const queues = [fromDebian, fromConda].map((all) => all.filter(({ isMissing }) => isMissing));
 if (queues.flat().length === 0) say('All that the system tests need is installed.');
