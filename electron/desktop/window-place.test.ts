@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { readPlace, stillThere, writePlace } from './window-place.ts';
+import { firstPlace, readPlace, stillThere, writePlace } from './window-place.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'synod-window-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -27,6 +27,11 @@ it('keeps a place on a present display and drops others', () => {
   expect(stillThere({ ...place, x: 1400 }, [laptop])).toBeNull();
   expect(stillThere({ ...place, x: 0, y: -200 }, [laptop])).toBeNull();
   expect(stillThere(null, [laptop])).toBeNull();
+});
+
+it('starts maximized where the frame might not fit, and centred elsewhere', () => {
+  expect(firstPlace(laptop)).toEqual({ ...laptop, isMaximized: true });
+  expect(firstPlace(screen)).toEqual({ x: 2000, y: 270, width: 1440, height: 900, isMaximized: false });
 });
 
 it('limits the window to the size of its display', () => {

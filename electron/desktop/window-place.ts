@@ -18,11 +18,15 @@ const IN_SIGHT = 100;
 /** Size on a display that is large enough. */
 const WANTED = { width: 1440, height: 900 };
 
-/** Place for the first start: centred in the display's work area and no larger than it. */
-export function firstPlace(area: Rectangle): Rectangle & { readonly isMaximized?: boolean } {
+/** Room for the frame and the desktop's panels. Wayland tells neither. */
+const MARGIN = 100;
+
+/** Place for the first start: centred in the display's work area, or maximized if that is small. */
+export function firstPlace(area: Rectangle): WindowBounds {
   const [width, height] = [Math.min(WANTED.width, area.width), Math.min(WANTED.height, area.height)];
-  const middle = (start: number, room: number) => start + Math.floor(room / 2);
-  return { x: middle(area.x, area.width - width), y: middle(area.y, area.height - height), width, height };
+  const [roomX, roomY] = [area.width - width, area.height - height];
+  const isMaximized = Math.min(roomX, roomY) < MARGIN;
+  return { x: area.x + Math.floor(roomX / 2), y: area.y + Math.floor(roomY / 2), width, height, isMaximized };
 }
 
 /** Returns null when the file is missing or unreadable. */

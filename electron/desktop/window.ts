@@ -20,7 +20,7 @@ export interface WindowOptions {
 export function createWindow(options: WindowOptions): BrowserWindow {
   const displays = screen.getAllDisplays().map(({ workArea }) => workArea);
   const place = stillThere(readPlace(options.placePath), displays);
-  const { isMaximized = false, ...bounds } = place ?? firstPlace(screen.getPrimaryDisplay().workArea);
+  const { isMaximized, ...bounds } = place ?? firstPlace(screen.getPrimaryDisplay().workArea);
   const window = new BrowserWindow({
     ...bounds,
     minWidth: 960,
