@@ -8,7 +8,7 @@ export type OtherOptions = Readonly<Record<`--${string}`, string | true | null>>
 
 /** How `synod` was called. In a checkout without `npm link`, it is only available as an npm script. */
 const script = process.env['npm_lifecycle_event'];
-const isOwnStart = script === 'start' && process.env['npm_package_name'] === 'synod';
+const isOwnStart = (script === 'start' || script === 'demo') && process.env['npm_package_name'] === 'synod';
 const program = script === 'synod' || isOwnStart ? 'npm run synod --' : 'synod';
 
 export function again(others: OtherOptions, typed: readonly string[] = process.argv.slice(2)): string {

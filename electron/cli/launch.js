@@ -162,7 +162,7 @@ async function prepare({ build: wantsBuild }) {
   if (isFresh(root)) return;
   await withLock(async () => {
     if (isFresh(root)) return;
-    say('building (a few seconds)');
+    say('building (under a minute)');
     await run(runtime(), [join(root, 'electron/build/build.ts')], 'See the messages above.');
   });
 }

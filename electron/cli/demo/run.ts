@@ -12,6 +12,7 @@ import { labDown } from '../../engine/lab/lab.ts';
 import { labRootFor } from '../../engine/lab/lab-place.ts';
 import { type ResidueScope, settledResidue } from '../../engine/lab/residue.ts';
 import { labScope } from '../../engine/provision/lab-scope.ts';
+import { shellQuote } from '../../engine/ssh/basics/shell-command.ts';
 import { counted } from '../../engine/status/wording.ts';
 import { FleetStore } from '../../engine/store/store.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
@@ -145,7 +146,8 @@ function sayHowToUse(
   endpoints: readonly string[],
   tls: { ca: string; cert: string; key: string } | null,
 ): void {
-  note(`To use the command line with this cluster, set SYNOD_STATE=${stateDir}`);
+  note('To use the command line with this cluster, name its state folder. For example:');
+  note(`  SYNOD_STATE=${shellQuote(stateDir)} synod cluster status`);
   note(`Endpoints for etcd clients: ${endpoints.join(', ')}. For example:`);
   note(`  ${etcdctlCall({ endpoints, tls })}`);
 }
@@ -163,6 +165,7 @@ async function showAddress(url: string, options: DemoOptions): Promise<void> {
 
 /** Opens a window and waits until it is closed or Ctrl-C is pressed. Returns false if there is none to be had. */
 async function showWindow(place: DemoPlace, opened: Opened, newUrl: () => string): Promise<boolean> {
+  note('Opening the console …');
   const electron = await openElectronWindow(place.stateDir, distDir, {
     onDrawn: () => note(HOW_THE_WINDOW_ENDS),
     offerBrowser: () =>
