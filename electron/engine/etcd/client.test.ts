@@ -72,6 +72,8 @@ test('a refused connection is notSent, and the next call connects again', async 
   const etcd = client(first.port);
   await etcd.put('a', '1');
   await first.close();
+  // The client may not have read the server's goodbye yet. This call ends only once it has.
+  await etcd.status().catch(() => {});
   await expect(etcd.put('a', '2')).rejects.toMatchObject({ kind: 'notSent' });
   await expect(client(first.port).get('a')).rejects.toThrow('cannot connect: the connection was refused');
   await serve(new SingleMachinePort(), first.port);
