@@ -29,6 +29,8 @@ const LOOK_MS = 500;
 const FIRST_PROBE_MS = 300;
 const SETTLE_MS = 8000;
 const SETTLE_STEP_MS = 10;
+/** A line whose round trip takes longer is full, and loses packets. */
+const SOUND_LINE_MS = 500;
 const RELAYED_INTERVAL_MS = 60_000;
 const RELAYED_RETRY_MS = 10_000;
 
@@ -137,7 +139,7 @@ export class PortProbes {
     const prober =
       this.#probers.get(clusterId) ??
       new Prober({
-        call: (target) => this.#call(clusterId, target),
+        call: (target) => this.#callDirectly(clusterId, target),
         nowMs: () => performance.now(),
         watched: store.getDocument(WATCHED, clusterId, z.array(z.string())) ?? [],
         onChange: () => this.#noteBroken(clusterId),
@@ -161,6 +163,17 @@ export class PortProbes {
     } catch (error) {
       log.warn({ err: error }, 'broken client ports not stored');
     }
+  }
+
+  /** Silence at a port that has worked counts only if the host answers promptly over SSH. Else line or console are busy. */
+  async #callDirectly(clusterId: string, target: ProbeTarget): ReturnType<typeof probeOver> {
+    const { store, agents } = this.#parts;
+    const result = await this.#call(clusterId, target);
+    if ((result !== 'dropped' && result !== 'unanswered') || !this.#probers.get(clusterId)?.isWatched(target))
+      return result;
+    const askedAtMs = performance.now();
+    await agents.call(store.getMember(target.nodeId)?.hostId ?? '', 'clock', {}).catch(() => null);
+    return performance.now() - askedAtMs > SOUND_LINE_MS || this.#stopped.signal.aborted ? null : result;
   }
 
   /** A relay that does not open may be SSH's fault, so it says nothing about the port. */

@@ -69,7 +69,7 @@ function faultsHeldBy(nodeId: string, { faults }: ObservedCluster): FaultView[] 
 /** True if no messages arrive from this peer, for any reason. */
 export function isSilentPeer(
   { heardMsAgo }: NodeSample['peers'][number],
-  { electionTimeoutMs }: ObservedCluster['cluster'],
+  { electionTimeoutMs }: Pick<ObservedCluster['cluster'], 'electionTimeoutMs'>,
 ): boolean {
   return heardMsAgo === null || heardMsAgo > silenceLimitMs(electionTimeoutMs);
 }

@@ -213,6 +213,19 @@ test('a node without a record is not known, and a time without any rules nothing
   });
 });
 
+test('the survivor is not blamed while the records of the silent majority are missing', () => {
+  suffer([1], { lateMs: 600, cpuWaitMs: 700, hasQuorum: 0, writes: 0 });
+  for (const slot of [2, 3]) {
+    hear(slot, nothing);
+    Object.assign(node(slot), { samples: [], problem: 'It timed out.' });
+  }
+  const { verdict, sentence, causes } = explain(facts);
+  expect(sentence).toMatch(/^The records of node-2 and node-3 could not be read\. /);
+  expect(sentence).not.toContain('starved');
+  expect(verdict).toBe('unknown');
+  expect(causes.find(({ cause }) => cause === 'cpuStarved')?.explains).toBe(false);
+});
+
 test('without any record, a known fault is not called harmless', () => {
   for (const one of facts.nodes) Object.assign(one, { samples: [], problem: 'It does not answer.' });
   facts.faults.push({ faultId: 'f-00000001', title: 'node-1 (kill)', fromUnixMs: at(20), toUnixMs: at(30) });

@@ -5,9 +5,10 @@ import type { Period } from '../../../contract/period.ts';
 import { asNextStep, remediesOf } from '../../status/advice.ts';
 import type { Cause, Found } from './cause.ts';
 import { type Effect, effectInWords, effectOf } from './effect.ts';
-import { type IndexedFacts, indexFacts } from './facts.ts';
+import { type IndexedFacts, indexFacts, type NodeFacts, wasAway } from './facts.ts';
 import { contains, episodesOf, lengthOf, overlap, periodOf, sharedMs, widened } from './periods.ts';
 import { causes } from './registry.ts';
+import { unheard } from './rules/unheard.ts';
 import { clauseOf, NEAR_MS, sentenceOf, type Told } from './sentence.ts';
 import { isPartlyUnrecorded, missingRecords, stillToCome, whyEmpty } from './unknowns.ts';
 import { lasted } from './words.ts';
@@ -33,13 +34,17 @@ export function explain(given: Facts, timeZone?: string): Explanation {
   const matter = effect ?? facts.focus ?? facts;
   // An effect outlasts its cause, but never comes before it.
   const isTimely = (one: Period) => overlap({ ...periodOf(one), toUnixMs: one.toUnixMs + NEAR_MS }, matter);
-  const explains = (one: Named) => isTimely(one) && canExplain(one, effect);
+  const suspects = suspectsOf(facts, distinct.filter(isTimely), effect);
+  // What nodes that kept running have suffered meanwhile may be a mere consequence.
+  const isBystander = ({ nodes }: Named) =>
+    suspects.length > 0 && nodes.length > 0 && !nodes.some((node) => suspects.includes(node) || wasAway(node, matter));
+  const explains = (one: Named) => isTimely(one) && canExplain(one, effect) && !isBystander(one);
   const found = withoutRepeats(facts, distinct, {
     rank: (one) => Number(isTimely(one)) + Number(explains(one)),
     matter,
   });
   const reasons = found.filter(explains);
-  const beside = found.filter((one) => isTimely(one) && !explains(one));
+  const beside = found.filter((one) => isTimely(one) && !explains(one) && !isBystander(one));
   const missing = missingRecords(facts);
   const isOpen = reasons.length === 0 && (effect !== null || missing.length > 0 || facts.samples.length === 0);
   const [troubled] = episodesOf(reasons, Number.POSITIVE_INFINITY);
@@ -47,7 +52,7 @@ export function explain(given: Facts, timeZone?: string): Explanation {
   return {
     ...asked,
     verdict: isOpen ? 'unknown' : reasons.length + beside.length > 0 ? 'explained' : 'quiet',
-    sentence: sentenceOf(facts, { effect, reasons, beside, isOpen }),
+    sentence: `${sayUnread(suspects)}${sentenceOf(facts, { effect, reasons, beside, isOpen })}`,
     effect: effect && { ...periodOf(effect), link: effect.link, text: `${effectInWords(facts, effect)}.` },
     causes: [...reasons, ...found.filter((one) => !explains(one))].map((one) => findingOf(facts, one, explains(one))),
     ruledOut,
@@ -72,6 +77,21 @@ export function findAll(facts: IndexedFacts): Named[] {
       .filter((one) => overlap(one, facts))
       .map((one) => ({ ...one, name, cause })),
   );
+}
+
+/** The nodes without a readable record whose silence could be the cause: they took the majority, or it began with the effect. */
+function suspectsOf({ nodes: all }: IndexedFacts, found: readonly Named[], effect: Effect | null): NodeFacts[] {
+  const silences = found.filter(
+    ({ cause, nodes }) => cause === unheard && nodes.some(({ problem }) => problem !== null),
+  );
+  const nodesIn = (some: readonly Named[]) => [...new Set(some.flatMap(({ nodes }) => nodes))];
+  if (2 * nodesIn(silences).length >= all.length) return nodesIn(silences);
+  return nodesIn(silences.filter((one) => effect !== null && Math.abs(one.fromUnixMs - effect.fromUnixMs) <= NEAR_MS));
+}
+
+function sayUnread(nodes: readonly NodeFacts[]): string {
+  if (nodes.length === 0) return '';
+  return `The record${nodes.length > 1 ? 's' : ''} of ${listed(nodes.map(({ name }) => name))} could not be read. `;
 }
 
 function canExplain({ cause, harm }: Named, effect: Effect | null): boolean {

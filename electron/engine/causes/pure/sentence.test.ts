@@ -128,7 +128,7 @@ test('if the others cannot be read, it is known only that the node without a quo
   freezeTwo();
   for (const slot of [1, 2]) Object.assign(node(slot), { samples: [], problem: 'It does not answer.' });
   expect(sentence()).toMatch(
-    /^Writes through node-3 stopped for 40 s from 14:02:20 until now, and the cause is not known; .* heard node-1/,
+    /^The records of node-1 and node-2 could not be read. Writes through node-3 stopped for 40 s from 14:02:20 until now, and the cause is not known; .* heard node-1/,
   );
 });
 

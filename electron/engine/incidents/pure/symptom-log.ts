@@ -15,6 +15,8 @@ export interface Look {
   readonly isPlanned: (trouble: Trouble) => boolean;
   /** Whether a fault is active. The short faults of a drill do not add up. */
   readonly isInjected?: (trouble: Trouble) => boolean;
+  /** Whether only samples are late. That is no trouble of the cluster, so it does not add up either. */
+  readonly isLate?: (trouble: Trouble) => boolean;
 }
 
 /** A trouble that was seen lately. */
@@ -54,7 +56,7 @@ export class SymptomLog {
 
   take({ atUnixMs, isUnknown, isPlanned, isInjected, ...look }: Look, lastsMs: number): void {
     const troubles = look.troubles.filter((trouble) => this.#open(trouble.key) !== undefined || !isPlanned(trouble));
-    const real = troubles.filter((trouble) => !isInjected?.(trouble));
+    const real = troubles.filter((trouble) => !isInjected?.(trouble) && !look.isLate?.(trouble));
     const recurrences = this.#recurrences.take(real, atUnixMs, ALERT_FACTOR * lastsMs);
     this.recurring = recurrences.map(({ trouble }) => trouble);
     for (const trouble of troubles) {

@@ -43,6 +43,16 @@ function titles(...given: Parameters<typeof look>): string[] {
   return troubles.filter((one) => !isPlanned(one)).map(({ level, title }) => `${level} ${title}`);
 }
 
+it.each([
+  ['late samples do not add up', { 1: lost, 2: lost, 3: lost }, []],
+  ['a silence that the peers confirm adds up', { 3: lost }, ['node-3 of orders did not answer again and again']],
+])('%s', (_title, change, wanted) => {
+  const log = new SymptomLog([]);
+  for (let second = 0; second < 80; second++)
+    log.take({ ...look(second % 10 < 3 ? change : {}), atUnixMs: NOW + 1000 * second }, 5000);
+  expect(log.recurring.map(({ title }) => title)).toEqual(wanted);
+});
+
 it.each<[Change, string[]]>([
   [{}, []],
   [{ never: true }, []],

@@ -11,6 +11,7 @@ import { type ToldReasons, tellOnce } from '../../../contract/one-computer.ts';
 import type { ClusterTrend, Pace } from '../../../../cluster-node/judgement/cluster-trend.ts';
 import type { SlowCommits } from '../../../../cluster-node/judgement/evidence.ts';
 import { clusterStatusOf } from '../../status/cluster-status.ts';
+import { isSilentPeer } from '../../status/member-status.ts';
 import { holdingFaults, type ObservedCluster } from '../../status/observed-cluster.ts';
 import { verdictOf } from '../../status/verdict.ts';
 import { type Circumstances, isOfMaintenance, isPlanned } from './planned.ts';
@@ -59,7 +60,17 @@ export function lookAt(fleet: Fleet, health: readonly HostHealthSummary[], sourc
   };
   const isInjected = ({ clusterId }: Trouble) =>
     clusters.some((one) => one.clusterId === clusterId && holdingFaults(one.faults).length > 0);
-  return { atUnixMs, troubles, isUnknown, isPlanned: isAccountedFor, isInjected };
+  const isLate = (trouble: Trouble) => clusters.some((one) => isOnlyLate(trouble, one));
+  return { atUnixMs, troubles, isUnknown, isPlanned: isAccountedFor, isInjected, isLate };
+}
+
+/** The console lacks a node's sample, and no peer that reports misses the node. */
+function isOnlyLate({ condition, clusterId, hostId }: Trouble, cluster: ClusterView): boolean {
+  if (clusterId !== cluster.clusterId || (condition !== 'nodeSilent' && condition !== 'nodeUnreported')) return false;
+  const slot = cluster.nodes.find((node) => node.hostId === hostId)?.memberSlot;
+  return !cluster.nodes.some(({ sample }) =>
+    sample?.peers.some((peer) => peer.memberSlot === slot && isSilentPeer(peer, cluster)),
+  );
 }
 
 /** Leaves out clusters that are being removed, and those to whose hosts the engine is still connecting. */
