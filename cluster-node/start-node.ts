@@ -109,7 +109,7 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNo
   progress('it reads its data folder');
   const admin = createAdminServer({
     socketPath: loaded.adminSocket,
-    doing: () => doing,
+    doing: () => ({ text: doing, work: meters.work.current }),
     onFailure: (call, error) => logger.error({ call, err: error }, 'an admin call failed'),
   });
   const first = { loaded, storage, diskEvents, meters, membership, eventLog, alarms, admin, logger, recorder };
@@ -187,7 +187,9 @@ async function prepare(
   const disks = await KnownDisks.open(dataDir, (error) =>
     logger.error({ err: error }, 'the note of the others’ disks is in trouble'),
   );
+  const { work } = first.meters;
   const snapshots = new Snapshots({
+    work,
     store,
     hello,
     tls: loaded.peerTls,
@@ -201,10 +203,11 @@ async function prepare(
     trim: (slot) =>
       void storage.trimBelow(slot, retainedSlots(storage, slot, config.snapshotRule)).catch(() => undefined),
   });
-  await plantSeed({ loaded, storage, store, onProgress: progress });
+  await plantSeed({ loaded, storage, store, work, onProgress: progress });
   const logNotes = new LogNotes(dataDir, logger);
   const recovered = await recoverNode({
     logNotes,
+    work,
     loaded,
     storage,
     store,
@@ -213,6 +216,7 @@ async function prepare(
     fetch: (minSlot) => fetchUntilDone(snapshots, minSlot, progress),
     onProgress: progress,
   });
+  work.current = null;
   refuseLessThanSeed(loaded.seed, recovered.machine.appliedUpTo);
   membership.change(
     { configuration: recovered.configuration, fromSlot: recovered.configurationFrom },

@@ -1,16 +1,23 @@
 /** Bounded waits: a failing disk or a silent process costs one measurement, never the whole agent. */
+import { performance } from 'node:perf_hooks';
+import { Patience } from '../basics/patience.ts';
 
-/** The promise's value, or `fallback` when it has not come within `timeoutMs`. A rejection is passed on. */
+const BUSY_RATIO = 0.5;
+
+/**
+ * The promise's value, or `fallback` when it has not come within `timeoutMs`. A rejection is passed on. While the agent
+ * computes or waits for a CPU, the delay is its own, so the wait is stretched.
+ */
 export async function within<T, F>(promise: Promise<T>, timeoutMs: number, fallback: F): Promise<T | F> {
-  let timer: NodeJS.Timeout | undefined;
-  const timeout = new Promise<F>((resolve) => {
-    timer = setTimeout(() => resolve(fallback), timeoutMs);
-  });
-  try {
-    return await Promise.race([promise, timeout]);
-  } finally {
-    clearTimeout(timer);
-  }
+  const late = Promise.withResolvers<F>();
+  let before = performance.eventLoopUtilization();
+  const isSlow = () => {
+    const { utilization } = performance.eventLoopUtilization(before);
+    before = performance.eventLoopUtilization();
+    return utilization > BUSY_RATIO;
+  };
+  const patience = new Patience(timeoutMs, () => late.resolve(fallback), { isSlow });
+  return Promise.race([promise, late.promise]).finally(patience.stop);
 }
 
 /**

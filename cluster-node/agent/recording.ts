@@ -1,13 +1,12 @@
 /** A page of a node's flight record. It comes from the files, so the node need not run. */
 import { uptime } from 'node:os';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { MAX_AGENT_LINE_BYTES } from '../contract/agent.ts';
 import type { RecordingPage, RecordingRequest, RunEnd } from '../contract/recording.ts';
 import { readProc } from '../metrics/read-proc.ts';
 import { readDiskExits } from '../recorder/disk-exits.ts';
 import { readLastRun } from '../recorder/last-run.ts';
 import { readRecording } from '../recorder/read.ts';
-import { KeyedQueue } from './bounded.ts';
+import { KeyedQueue, within } from './bounded.ts';
 import { type Exit, exitsIn, withExits } from './logged-exits.ts';
 import type { NodeFolder } from './node-folders.ts';
 import { serviceOf } from './service.ts';
@@ -17,7 +16,7 @@ const PAGE_LENGTH = MAX_AGENT_LINE_BYTES / 4;
 /** The log is searched for this many ends of a page, the newest ones. */
 const SEARCHED_ENDS = 4;
 const SEARCHED_LINES = 300;
-/** The record is worth more than the log, and the console does not wait long for it. */
+/** The record is worth more than the log, which may be on a disk that hangs. */
 const SEARCH_MS = 2000;
 /** A node that was back this soon after a stop had no start that failed. */
 const PLAIN_RESTART_MS = 2000;
@@ -64,14 +63,9 @@ async function withLog(
 ): Promise<RunEnd> {
   if (end.way === 'stopped' && end.agoMs < PLAIN_RESTART_MS && known.length === 0) return end;
   const from = { kind: 'time', unixMs: Math.max(0, Math.floor(atUnixMs - end.agoMs)) } as const;
-  const late = sleep(SEARCH_MS, null, { ref: false });
-  const noted = Promise.race([readDiskExits(folder.diskExitsPath), late]);
-  const page = await Promise.race([
-    serviceOf(folder)
-      .logPage({ from, take: 'after', lines: SEARCHED_LINES })
-      .catch(() => null),
-    late,
-  ]);
+  const noted = within(readDiskExits(folder.diskExitsPath), SEARCH_MS, null);
+  const read = serviceOf(folder).logPage({ from, take: 'after', lines: SEARCHED_LINES });
+  const page = await within(read, SEARCH_MS, null).catch(() => null);
   const bootUnixMs = Date.now() - uptime() * 1000;
   const exits = [...((await noted) ?? []), ...exitsIn(page?.entries ?? [])].sort((a, b) => a.atUnixMs - b.atUnixMs);
   return withExits(end, [...exits, ...known], { atUnixMs, bootUnixMs });

@@ -3,6 +3,7 @@
  * takes long makes the next one late. A node that does not answer in time has no figures in this round, never old ones.
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import type { CallError } from '../contract/admin.ts';
 import { type ActiveFault, faultName } from '../contract/fault.ts';
 import type { HostPlace } from '../contract/host-layout.ts';
 import type { Sample, ServiceState } from '../contract/sample.ts';
@@ -18,6 +19,7 @@ import type { Outbox } from './outbox.ts';
 import { notedPacketFaults, sweepPacketFaults } from './packets/packet-faults.ts';
 import { pauseOfProcess } from './pauses.ts';
 import { stateOfFound } from './service.ts';
+import { cpuSecondsOf } from './still-working.ts';
 
 const NODE_TIMEOUT_MS = 700;
 const FOLDERS_TIMEOUT_MS = 300;
@@ -108,8 +110,7 @@ export class Sampler {
 
   async #sampleNode(found: FoundFolder): Promise<Sample['nodes'][number]> {
     const { folder, nodeId } = found;
-    let starting: string | null = null;
-    let isMute = false;
+    let refusal = null as CallError | null;
     const [{ service, downtime }, node] = await Promise.all([
       within(this.#stateOf(found), STATE_TIMEOUT_MS, {
         service: unknownState(nodeId, 'its folder cannot be read: the disk may hang'),
@@ -117,16 +118,15 @@ export class Sampler {
       }),
       folder &&
         askNode(folder, { call: 'sample', params: {}, timeoutMs: NODE_TIMEOUT_MS }).catch((error: unknown) => {
-          if (error instanceof CallFailedError && error.callError.kind === 'starting') starting = error.message;
-          isMute = error instanceof CallFailedError && error.callError.kind === 'timeout';
+          if (error instanceof CallFailedError) refusal = error.callError;
           return null;
         }),
     ]);
     const paused = node === null && service.pid !== null ? pauseOfProcess(service.pid) : null;
     return {
-      service: starting === null ? service : { ...service, reason: service.reason ?? starting },
+      service: node === null ? withWork(service, refusal) : service,
       node: node?.nodeId === nodeId ? node : null,
-      isMute,
+      isMute: refusal?.kind === 'timeout',
       hostFaults: [...downtime, ...(paused ? [paused] : [])].map(({ faultId, remainingMs }) => ({
         faultId,
         remainingMs,
@@ -142,6 +142,15 @@ export class Sampler {
     }
     return look(found);
   }
+}
+
+/** Adds what a node that gave no sample is doing: in its own words while it starts, else as its use of the CPU. */
+function withWork(service: ServiceState, refusal: CallError | null): ServiceState {
+  if (refusal?.kind === 'starting')
+    return { ...service, reason: service.reason ?? refusal.message, work: refusal.work };
+  if (service.pid === null) return service;
+  const done = cpuSecondsOf(service.pid);
+  return { ...service, work: done === null ? null : { kind: 'compute', done, total: null } };
 }
 
 interface Kept {

@@ -9,11 +9,11 @@ import { dirname } from 'node:path';
 import * as z from 'zod';
 import {
   type AdminCall,
+  adminCalls,
   type AdminParams,
   type AdminReply,
-  type AdminResult,
-  adminCalls,
   adminRequestSchema,
+  type AdminResult,
   type CallError,
 } from '../contract/admin.ts';
 import { LineSplitter } from './line-splitter.ts';
@@ -54,10 +54,14 @@ export interface AdminServer {
   close(): Promise<void>;
 }
 
+/** What the node does before it can answer. */
+interface Doing extends Pick<CallError, 'work'> {
+  readonly text: string;
+}
+
 export function createAdminServer(options: {
   readonly socketPath: string;
-  /** What the node does before it can answer, in words. */
-  readonly doing: () => string;
+  readonly doing: () => Doing;
   readonly onFailure: (call: string, error: unknown) => void;
 }): AdminServer {
   let handlers: AdminHandlers | null = null;
@@ -126,7 +130,7 @@ async function answer(
     handlers,
     doing,
     onFailure,
-  }: { handlers: AdminHandlers | null; doing: () => string; onFailure: (call: string, error: unknown) => void },
+  }: { handlers: AdminHandlers | null; doing: () => Doing; onFailure: (call: string, error: unknown) => void },
   line: string,
 ): Promise<AdminReply> {
   const request = adminRequestSchema.safeParse(parseJson(line));
@@ -135,7 +139,10 @@ async function answer(
   if (!isAdminCall(call)) return failed(id, 'badRequest', `there is no call ${JSON.stringify(call.slice(0, 40))}`);
   const parsed = adminCalls[call].params.safeParse(params);
   if (!parsed.success) return failed(id, 'badRequest', `${call}: ${z.prettifyError(parsed.error)}`);
-  if (handlers === null) return failed(id, 'starting', `the node is starting: ${doing()}`);
+  if (handlers === null) {
+    const { text, work } = doing();
+    return { id, ok: false, error: { kind: 'starting', message: `the node is starting: ${text}`, work } };
+  }
   try {
     const result = await (handlers[call] as (params: unknown) => unknown)(parsed.data);
     return { id, ok: true, result };

@@ -13,6 +13,7 @@ import { exitReasonSchema } from './exit-codes.ts';
 import { activeNodeFaultSchema, nodeLeaseSchema } from './fault.ts';
 import { heldSlotsSchema, heldValueSchema, slotWindowSchema } from './held-slots.ts';
 import { releaseTurnSchema, takeTurnSchema, turnResultSchema } from './maintenance.ts';
+import { reportedWorkSchema } from './node-work.ts';
 import { nodeGlanceSchema, nodeSampleSchema } from './sample.ts';
 import { prefixSizesSchema, trafficSchema } from './traffic.ts';
 import { driveBaselineSchema } from './hardware.ts';
@@ -163,6 +164,8 @@ export const callErrorSchema = z
     nextStep: z.string().optional(),
     /** How the node ended, if it did not start. */
     exitReason: exitReasonSchema.optional(),
+    /** With `starting`. */
+    work: reportedWorkSchema,
   })
   .overwrite((error) => withExitReason(error, error.message));
 export type CallError = z.infer<typeof callErrorSchema>;

@@ -11,6 +11,7 @@ import { exitReasonSchema } from './exit-codes.ts';
 import { drivesSchema, hardwareSchema } from './hardware.ts';
 import { siteReportSchema } from './leader-site.ts';
 import { turnSchema } from './maintenance.ts';
+import { reportedWorkSchema } from './node-work.ts';
 import { servingReportSchema } from './serving.ts';
 import { hostReportSchema } from './host-report.ts';
 import { systemErrorSchema } from './system-error.ts';
@@ -81,6 +82,7 @@ const nodeClaimsSchema = z.object({
   hasServed: z.boolean().optional(),
   /** Why this node does not keep up with what is decided, in words; null when it does. */
   behind: z.string().nullable(),
+  work: reportedWorkSchema,
   /** Slots whose value the disk lost and that must still be fetched from peers. */
   faultySlots: z.number().int().min(0),
   /** The newest snapshot on disk covers everything up to this slot; 0: there is none. */
@@ -221,6 +223,8 @@ export const serviceStateSchema = z
     /** How its last run ended, while it is down for that. */
     exitReason: exitReasonSchema.optional(),
     systemError: systemErrorSchema,
+    /** Only in samples, while the process runs and gives no sample of its own. */
+    work: reportedWorkSchema,
     /** What would end the node and leave it down. Only in samples. Missing: nothing, or an earlier release reports. */
     endsAt: z.enum(['logout', 'reboot']).optional().catch(undefined),
   })

@@ -2,6 +2,7 @@
  * The call of a probe (contract/probes.ts) on a socket that the caller opens. The request never changes, so it is
  * written as fixed HTTP/2 frames: a whole gRPC client would cost an idle node several times as much.
  */
+import { Patience } from '../basics/patience.ts';
 import { PROBE_HEADER } from '../contract/client-calls.ts';
 import { PROBE_SERVER_NAME, type ProbeFailure, probeFailureOf } from '../contract/probes.ts';
 
@@ -33,7 +34,7 @@ export function probeOver(
 ): Promise<'ok' | ProbeFailure | null> {
   return new Promise((resolve) => {
     const end = (result: 'ok' | ProbeFailure | null) => {
-      clearTimeout(timer);
+      patience.stop();
       resolve(result);
       socket.destroy();
     };
@@ -41,7 +42,8 @@ export function probeOver(
     socket.on('connectionAttempt', () => {
       unconnected = 'dropped';
     });
-    const timer = setTimeout(() => end(socket.connecting ? unconnected : 'unanswered'), timeoutMs);
+    const patience = new Patience(timeoutMs, () => end(socket.connecting ? unconnected : 'unanswered'));
+    for (const stage of ['connect', 'secureConnect'] as const) socket.on(stage, patience.progress);
     let received = Buffer.alloc(0);
     socket.on(isTls ? 'secureConnect' : 'connect', () => socket.write(requestOf(isTls, timeoutMs)));
     socket.on('data', (chunk) => {

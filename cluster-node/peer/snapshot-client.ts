@@ -12,9 +12,11 @@ import { decodeSnapshotFrame, encodeSnapshotFrame, type SnapshotOffer } from './
 
 /** After this long without data the attempt ends; the received part is kept for the next one. */
 const SILENCE_MS = 10_000;
-/** A peer that stays below this rate is too slow to be useful, so another one is asked. */
+/** If a peer stays below this rate, the others are tried first. */
 const LEAST_BYTES_PER_MS = 64;
 const PATIENCE_MS = 15_000;
+/** A faster peer may have come back by then. */
+const LAST_RESORT_MS = 300_000;
 const TLS_RECORD_BYTES = 16 * 1024;
 
 /** Receives the bytes. Calls never overlap. */
@@ -41,6 +43,8 @@ export async function fetchSnapshot(options: {
   readonly minSlot: Slot;
   /** Null: the peer's newest. */
   readonly maxSlot: Slot | null;
+  /** No faster peer is to be had. */
+  readonly isLastResort?: boolean;
   readonly sink: SnapshotSink;
   readonly signal: AbortSignal;
 }): Promise<Slot> {
@@ -89,7 +93,10 @@ export async function fetchSnapshot(options: {
       const beganMs = performance.now();
       for (let received = offset; received < offer.fileBytes; ) {
         const tookMs = performance.now() - beganMs;
-        if (tookMs > PATIENCE_MS && received - offset < tookMs * LEAST_BYTES_PER_MS)
+        if (
+          tookMs > (options.isLastResort ? LAST_RESORT_MS : PATIENCE_MS) &&
+          received - offset < tookMs * LEAST_BYTES_PER_MS
+        )
           throw new Error(`only ${received - offset} bytes came in ${formatDuration(tookMs)}`);
         // Each write costs a turn of the event loop, so it takes all that has arrived.
         const parts: Uint8Array[] = [];

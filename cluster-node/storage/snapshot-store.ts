@@ -8,7 +8,7 @@
  * None of it is a vote: a snapshot that cannot be written or is damaged costs a longer log or a fetch from a peer, never
  * the node. Writing is slow on purpose and synced as it goes, so that the log's own syncs never queue behind it.
  */
-import { mkdir, open, readdir, rename, rm, statfs } from 'node:fs/promises';
+import { mkdir, open, readdir, rename, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import type { Slot } from '../contract/ballot.ts';
@@ -26,6 +26,7 @@ import {
 } from './snapshot-file.ts';
 import { IncomingSnapshot, LOG_NEEDS_ROOM, type OfferedSnapshot } from './snapshot-incoming.ts';
 import { productSizes } from './sizes.ts';
+import { WritePace } from './write-pace.ts';
 
 export const SNAPSHOT_FOLDER = 'snapshots';
 const KEPT = 2;
@@ -121,6 +122,12 @@ export class SnapshotStore {
   async slots(): Promise<Slot[]> {
     const names = await readdir(this.#folder);
     return names.flatMap((name) => snapshotSlotOf(name) ?? []).sort((left, right) => right - left);
+  }
+
+  /** Size of the newest file. null: there is none. */
+  async newestBytes(): Promise<number | null> {
+    const [slot = 0] = await this.slots();
+    return (await stat(this.pathOf(slot)).catch(() => null))?.size ?? null;
   }
 
   /**
@@ -286,7 +293,7 @@ export class SnapshotStore {
   ): Promise<SnapshotInfo> {
     const handle = await open(path, 'w', 0o600);
     try {
-      const pace = new Pace(this.#bytesPerSecond);
+      const pace = new WritePace(this.#bytesPerSecond);
       let offset = 0;
       let syncedTo = 0;
       const write = async (bytes: Buffer) => {
@@ -375,21 +382,4 @@ export function snapshotSlotOf(fileName: string): Slot | null {
 
 function slotName(slot: Slot): string {
   return String(slot).padStart(SLOT_DIGITS, '0');
-}
-
-/** Sleeps after each write to keep the overall rate within the limit. */
-class Pace {
-  readonly #bytesPerMs: number;
-  readonly #startedAtMs = performance.now();
-  #bytes = 0;
-
-  constructor(bytesPerSecond: number) {
-    this.#bytesPerMs = bytesPerSecond / 1000;
-  }
-
-  async wrote(bytes: number, signal: AbortSignal | undefined): Promise<void> {
-    this.#bytes += bytes;
-    const aheadMs = this.#bytes / this.#bytesPerMs - (performance.now() - this.#startedAtMs);
-    if (aheadMs > 1) await sleep(aheadMs, undefined, { signal });
-  }
 }

@@ -2,6 +2,7 @@
 import { connect } from 'node:net';
 import type { z } from 'zod';
 import { LineSplitter } from '../api/line-splitter.ts';
+import { Patience } from '../basics/patience.ts';
 import { adminReplySchema, type CallError } from '../contract/admin.ts';
 
 const MAX_REPLY_BYTES = 1 << 20;
@@ -26,7 +27,7 @@ export interface SocketCall<R extends z.ZodType> {
   readonly call: string;
   readonly params: unknown;
   readonly result: R;
-  /** Timeout from connecting until the complete answer. */
+  /** For the connection, and again for the complete answer. */
   readonly timeoutMs: number;
 }
 
@@ -64,22 +65,22 @@ function exchangeLine(request: AnySocketCall): Promise<string> {
     const socket = connect({ path: request.socketPath });
     const splitter = new LineSplitter(MAX_REPLY_BYTES);
     const fail = (error: CallFailedError) => {
-      clearTimeout(timer);
+      patience.stop();
       socket.destroy();
       reject(error);
     };
-    const timer = setTimeout(
-      () => fail(failCall('timeout', `${describe(request)} gave no answer within ${request.timeoutMs} ms`)),
-      request.timeoutMs,
+    const patience = new Patience(request.timeoutMs, () =>
+      fail(failCall('timeout', `${describe(request)} gave no answer within ${request.timeoutMs} ms`)),
     );
     socket.on('connect', () => {
+      patience.progress();
       socket.write(`${JSON.stringify({ id: 1, call: request.call, params: request.params })}\n`);
     });
     socket.on('data', (chunk) => {
       try {
         const line = splitter.push(chunk)[0];
         if (line === undefined) return;
-        clearTimeout(timer);
+        patience.stop();
         socket.destroy();
         resolve(line);
       } catch (cause) {

@@ -1,4 +1,5 @@
 /** The fleet with current observations. An engine that has just started must first connect to the hosts. */
+import { Patience } from '../../cluster-node/basics/patience.ts';
 import { formatDuration } from '../../cluster-node/contract/wording.ts';
 import { wholes } from '../contract/changes.ts';
 import type { FleetSnapshot } from '../contract/fleet.ts';
@@ -10,7 +11,7 @@ import { labelled } from './lines.ts';
 import type { ReadingClient } from './reading-client.ts';
 import { isAsking } from './terminal.ts';
 
-/** Time for connecting, logging in and starting the agent on a slow host. */
+/** Time for connecting and logging in. After that, the engine says when it gives up an agent. */
 const PATIENCE_MS = 30_000;
 /** Duration of five samples. */
 const NAMED_WITHIN_MS = 5000;
@@ -118,14 +119,15 @@ async function whenHeard(
       .map(({ name }) => name)
       .join(', ');
   const patience = new AbortController();
+  const isSlow = () => isAsking() || missingIn(latest).some(({ reachability }) => reachability.state === 'reachable');
+  const limit = new Patience(PATIENCE_MS, () => patience.abort(), { isSlow });
   let waitedMs = 0;
   let said = '';
   const ticking = setInterval(() => {
     // Time in which the person types a password does not count.
     if (isAsking()) return;
     waitedMs += TICK_MS;
-    if (waitedMs > PATIENCE_MS) patience.abort();
-    else if (waitedMs > QUIET_MS && said !== names()) note(`Waiting for ${(said = names())}.`);
+    if (waitedMs > QUIET_MS && said !== names()) note(`Waiting for ${(said = names())}.`);
   }, TICK_MS);
   try {
     const changes = await client.fleet.changes(undefined, { signal: patience.signal });
@@ -139,7 +141,10 @@ async function whenHeard(
     if (!patience.signal.aborted) throw error;
   } finally {
     clearInterval(ticking);
+    limit.stop();
   }
-  note(`${names()} did not answer within ${formatDuration(PATIENCE_MS)}. The state there is unknown.`);
+  note(
+    `${names()} did not answer within ${formatDuration(Math.max(PATIENCE_MS, waitedMs))}. The state there is unknown.`,
+  );
   return latest;
 }

@@ -223,7 +223,8 @@ export class LiveFleet {
           const { name = hostId, facts = null, labels } = store.getHost(hostId) ?? {};
           const agentConnected = agents.stateOf(hostId)?.kind === 'ready';
           const foundNodeIds = observations.nodesFoundOn(hostId, clock());
-          return [hostId, { name, facts, labels, agentConnected, foundNodeIds, failure: this.#failureOf(hostId) }];
+          const agent = { agentConnected, isAgentStarting: this.#isAgentStarting(hostId) };
+          return [hostId, { name, facts, labels, ...agent, foundNodeIds, failure: this.#failureOf(hostId) }];
         }),
       ),
       fleet: store.listHosts(),
@@ -267,6 +268,15 @@ export class LiveFleet {
       clockOffsetMs: agents.clockOffsetMs(hostId) ?? view.clockOffsetMs,
       nodeIds: view.nodeIds,
     });
+  }
+
+  #isAgentStarting(hostId: string): boolean {
+    const { store, hosts, agents, observations } = this.#options;
+    const state = agents.stateOf(hostId)?.kind;
+    if (state === 'ready') return observations.host(hostId) === null;
+    return (
+      state === 'connecting' && store.getHost(hostId) !== null && hosts.view(hostId).reachability.state === 'reachable'
+    );
   }
 
   /** Why the agent cannot be asked now. null: it answers. */

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { sh } from '../../electron/engine/ssh/basics/shell-command.ts';
+import { scriptFromStdin, sh } from '../../electron/engine/ssh/basics/shell-command.ts';
 import type { HostConnection } from '../../electron/engine/ssh/connection.ts';
 import { SshPool } from '../../electron/engine/ssh/pool.ts';
 import { type UploadRequest, upload } from '../../electron/engine/ssh/upload.ts';
@@ -84,6 +84,20 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
   it('says that the outcome is unknown when the time is up, and goes on working', async () => {
     await expect(connection.exec(sh`sleep 15`, { timeoutMs: 400 })).rejects.toMatchObject({ kind: 'outcomeUnknown' });
     expect((await connection.exec(sh`echo still`)).stdout).toBe('still\n');
+  });
+
+  it('waits for a script as long as it prints or computes, and gives up one that does neither', async () => {
+    const run = (stdin: string) => connection.exec(scriptFromStdin, { stdin, patienceMs: 4000 });
+    const ends = await Promise.allSettled([
+      run('for line in 1 2 3 4 5; do sleep 1; echo $line; done'),
+      run('(timeout 5 sha256sum /dev/zero; echo hashed) | cat'),
+      run('sleep 50'),
+    ]);
+    expect(ends).toMatchObject([
+      { value: { stdout: '1\n2\n3\n4\n5\n' } },
+      { value: { stdout: 'hashed\n' } },
+      { reason: { kind: 'outcomeUnknown', problem: 'the command printed nothing and was not seen to work for 4 s' } },
+    ]);
   });
 
   it('stops waiting when the caller does', async () => {

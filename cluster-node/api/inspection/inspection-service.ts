@@ -2,9 +2,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type * as z from 'zod';
 import { type Inspection, type InspectionAnswer, inspectionPath, inspections } from '../../contract/inspection.ts';
-import { etcdErrors } from '../../machine/errors.ts';
 import type { Steps } from '../../machine/steps.ts';
-import { decodeRequest, explain, fail } from '../calls.ts';
+import { decodeRequest, explain } from '../calls.ts';
 import { tooManyRequests } from '../grpc-frame.ts';
 import type { UnaryMethod } from '../grpc-server.ts';
 import { leaseClients } from '../lease-clients.ts';
@@ -22,10 +21,11 @@ export function inspectionMethods(port: NodePort): [string, UnaryMethod][] {
     const decode = (bytes: Uint8Array) => schema.parse(JSON.parse(Buffer.from(bytes).toString()));
     const answer: UnaryMethod = async (bytes, call) => {
       const request = decodeRequest({ decode }, bytes);
-      const untilMs = performance.now() + call.timeoutMs;
       if (!request.serializable) await port.readBarrier(call.timeoutMs, call.caller).catch(explain);
       const work = answerTo(port, request);
-      const encoded = Buffer.from(JSON.stringify(Symbol.iterator in work ? await inTurns(work, port, untilMs) : work));
+      const encoded = Buffer.from(
+        JSON.stringify(Symbol.iterator in work ? await inTurns(work, port, call.timeoutMs) : work),
+      );
       if (!call.keepAnswer(encoded.length)) throw tooManyRequests();
       return encoded;
     };
@@ -42,14 +42,14 @@ export function inspectionMethods(port: NodePort): [string, UnaryMethod][] {
   ];
 }
 
-async function inTurns<Result>(steps: Steps<Result>, port: NodePort, untilMs: number): Promise<Result> {
+/** The steps of one answer are bounded, so a busy node finishes them however long that takes. */
+async function inTurns<Result>(steps: Steps<Result>, port: NodePort, timeoutMs: number): Promise<Result> {
   for (;;) {
     // Leases have no history that would hide an unfinished entry.
-    await settled(port, Math.max(1, untilMs - performance.now()));
+    await settled(port, timeoutMs);
     const step = steps.next();
     if (step.done) return step.value;
     await nextTurn();
-    if (performance.now() > untilMs) fail(etcdErrors.timeout);
   }
 }
 

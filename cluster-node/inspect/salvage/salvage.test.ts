@@ -11,6 +11,7 @@ import { KeyValueMachine } from '../../machine/machine.ts';
 import type { DurableRecord } from '../../paxos/interface.ts';
 import { plantSeed } from '../../runtime/birth/seed.ts';
 import { LogNotes } from '../../runtime/state/log-notes.ts';
+import { WorkMeter } from '../../runtime/telemetry/work-meter.ts';
 import { MARK_FILE } from '../../storage/log/commands.ts';
 import { KNOWN_DISKS_FILE } from '../../contract/host-layout.ts';
 import { encodeKnownDisks } from '../../storage/notes.ts';
@@ -170,7 +171,7 @@ test('a backup of slot 0 is planted, and salvaged, as a seed of slot 1', async (
   const store = await openSnapshotStore({ dataDir: source.dataDir, clusterId: 'c-test0001' });
   const blank = { firstSlot: 1, recovered: { decidedUpTo: 0, accepted: [] } };
   const parts = { loaded: { seed, config: { members: [member] } }, storage: blank, store, onProgress: () => undefined };
-  await plantSeed(parts as unknown as Parameters<typeof plantSeed>[0]);
+  await plantSeed({ ...parts, work: new WorkMeter() } as unknown as Parameters<typeof plantSeed>[0]);
   const planted = join(source.dataDir, (await surveyDisk(source)).snapshot?.file ?? '');
   const { appliedUpTo, revision } = await KeyValueMachine.restore(readSnapshotFile(planted));
   expect([appliedUpTo, revision]).toEqual([1, 1001]);

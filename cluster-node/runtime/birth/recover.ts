@@ -11,6 +11,7 @@ import type { RecoveredState } from '../../paxos/interface.ts';
 import { EntryDamagedError } from '../../storage/errors.ts';
 import type { SnapshotStore } from '../../storage/snapshot-store.ts';
 import type { Storage } from '../../storage/storage.ts';
+import type { WorkMeter } from '../telemetry/work-meter.ts';
 import type { LoadedConfig } from './load-config.ts';
 import { configurationAfter } from '../members/membership.ts';
 import { Checksums } from '../state/checksums.ts';
@@ -44,6 +45,7 @@ export async function recoverNode(parts: {
   readonly logger: Logger;
   readonly snapshots: Snapshots;
   readonly logNotes: LogNotes;
+  readonly work: WorkMeter;
   /** Asks the peers until one gives a snapshot of this slot or later. */
   readonly fetch: (minSlot: Slot) => Promise<InstalledState>;
   /** Receives a description of what the node is doing. */
@@ -77,7 +79,13 @@ export async function recoverNode(parts: {
   const saved = await parts.logNotes.readChecksums();
   const execute = () => {
     checksums.begin(state.machine.appliedUpTo, state.machine.checksum, saved);
-    return withSlabsReady(() => replay(storage, state, { checksums, onProgress }));
+    const [fromSlot, lastSlot] = [state.machine.appliedUpTo, storage.recovered.decidedUpTo];
+    const work = parts.work.begin('replay', Math.max(0, lastSlot - fromSlot));
+    const onSlot = (slot: Slot) => {
+      work.done = slot - fromSlot;
+      onProgress(`it executes its log: slot ${slot} of ${lastSlot}`);
+    };
+    return withSlabsReady(() => replay(storage, state, { checksums, onSlot }));
   };
   const { configuration, fromSlot: configurationFrom } = await execute().catch(async (error: unknown) => {
     // Damaged entries below a snapshot matter only when the snapshot is gone.
@@ -120,14 +128,14 @@ async function closeGap(storage: Storage, snapshotSlot: Slot): Promise<void> {
 async function replay(
   storage: Storage,
   { machine, configuration }: InstalledState,
-  { checksums, onProgress }: { readonly checksums: Checksums; readonly onProgress: (doing: string) => void },
+  { checksums, onSlot }: { readonly checksums: Checksums; readonly onSlot: (slot: Slot) => void },
 ): Promise<{ configuration: Configuration; fromSlot: Slot }> {
   let current = configuration;
   let fromSlot = machine.appliedUpTo + 1;
   // New buffers would cost page faults and full collections. The machine copies what it keeps.
   const memory = Buffer.allocUnsafeSlow(REPLAY_BYTES);
   while (machine.appliedUpTo < storage.recovered.decidedUpTo) {
-    onProgress(`it executes its log: slot ${machine.appliedUpTo} of ${storage.recovered.decidedUpTo}`);
+    onSlot(machine.appliedUpTo);
     const entries = await storage.readEntries(machine.appliedUpTo + 1, REPLAY_BYTES, memory);
     for (const { slot, value } of entries) {
       machine.apply(slot, value);

@@ -6,10 +6,11 @@ import { importDatabase } from '../../etcd-database/import.ts';
 import { beginsAsBolt, metaAt } from '../../formats/bolt-format.ts';
 import { KeyValueMachine } from '../../machine/machine.ts';
 import { readSnapshotFile } from '../../storage/snapshot-file.ts';
+import { counted } from '../telemetry/work-meter.ts';
 
 /** Throws an error that says what is wrong with the file. */
-export async function machineOfSeed(path: string, revisionBump: number): Promise<KeyValueMachine> {
-  return asSeed(await KeyValueMachine.restore(chunksOf(path, revisionBump === 0)), revisionBump);
+export async function machineOfSeed(path: string, revisionBump: number, work = { done: 0 }): Promise<KeyValueMachine> {
+  return asSeed(await KeyValueMachine.restore(counted(chunksOf(path, revisionBump === 0), work)), revisionBump);
 }
 
 /** Changes the machine that a seed holds into the one that a new generation begins with. */

@@ -6,13 +6,14 @@
  */
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { rm, stat } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import { encodeConfiguration, firstConfiguration } from '../../contract/configuration.ts';
 import type { KeyValueMachine } from '../../machine/machine.ts';
 import { DataDamagedError, WHEN_REPLACED } from '../../storage/errors.ts';
 import type { SnapshotStore } from '../../storage/snapshot-store.ts';
 import type { Storage } from '../../storage/storage.ts';
+import { counted, type WorkMeter } from '../telemetry/work-meter.ts';
 import type { LoadedConfig, Seed } from './load-config.ts';
 import { leaveSlotZero, machineOfSeed } from './seed-content.ts';
 
@@ -21,11 +22,13 @@ export async function plantSeed({
   loaded,
   storage,
   store,
+  work,
   onProgress,
 }: {
   readonly loaded: LoadedConfig;
   readonly storage: Pick<Storage, 'firstSlot' | 'recovered'>;
   readonly store: SnapshotStore;
+  readonly work: WorkMeter;
   /** Receives a description of what the node is doing. */
   readonly onProgress: (doing: string) => void;
 }): Promise<void> {
@@ -35,24 +38,28 @@ export async function plantSeed({
   const isBlank = storage.firstSlot === 1 && decidedUpTo === 0 && accepted.length === 0;
   if (isBlank && (await store.latest()).snapshot === null) {
     onProgress('it reads the snapshot that the cluster begins with');
-    const machine = await read(seed);
+    const machine = await read(seed, work);
     const first = firstConfiguration(config.members);
     const nextMemberSlot = Math.max(first.nextMemberSlot, config.generation?.nextMemberSlot ?? 0);
     const configuration = encodeConfiguration({ ...first, nextMemberSlot });
-    await store.write({ slot: seed.slot, configuration, chunks: machine.snapshot().chunks() });
+    const view = machine.snapshot();
+    const chunks = counted(view.chunks(), work.begin('write', view.estimatedBytes));
+    await store.write({ slot: seed.slot, configuration, chunks });
   }
   await rm(seed.path, { force: true });
 }
 
-async function read({ path, slot, sha256, revisionBump }: Seed): Promise<KeyValueMachine> {
+async function read({ path, slot, sha256, revisionBump }: Seed, work: WorkMeter): Promise<KeyValueMachine> {
   const hash = createHash('sha256');
+  const checked = work.begin('check', null);
   try {
-    await pipeline(createReadStream(path, { highWaterMark: 1 << 20 }), hash);
+    checked.total = (await stat(path)).size;
+    await pipeline(counted(createReadStream(path, { highWaterMark: 1 << 20 }), checked), hash);
   } catch (cause) {
     throw unusable(path, `it cannot be read: ${(cause as Error).message}`, cause as Error);
   }
   if (hash.digest('hex') !== sha256) throw unusable(path, 'its SHA-256 is not the one of the configuration');
-  const machine = await machineOfSeed(path, revisionBump).catch((cause: Error) => {
+  const machine = await machineOfSeed(path, revisionBump, work.begin('import', checked.total)).catch((cause: Error) => {
     throw unusable(path, `its content is refused: ${cause.message}`, cause);
   });
   // An earlier release may have begun the generation at slot 0.

@@ -8,6 +8,7 @@ import { KeyValueMachine } from '../../machine/machine.ts';
 import { helloOf } from '../../peer/codec.ts';
 import { openSnapshotStore, SnapshotStore } from '../../storage/snapshot-store.ts';
 import { Alarms } from '../events/alarms.ts';
+import { WorkMeter } from '../telemetry/work-meter.ts';
 import { Snapshots } from './snapshots.ts';
 import { StateAudit } from './state-audit.ts';
 
@@ -21,6 +22,7 @@ test('the newest snapshot that falls due during another is written next, and an 
   const audit = new StateAudit(1);
   const done: string[] = [];
   const snapshots = new Snapshots({
+    work: new WorkMeter(),
     store: await openSnapshotStore({ dataDir, clusterId }),
     hello: helloOf(self, { clusterId, incarnation: 'first', log: { syncedUpTo: 0 } }),
     tls: { ca: '', cert: '', key: '' },

@@ -21,6 +21,7 @@ import type { WatchedFile } from '../../storage/file-watch.ts';
 import type { SnapshotInfo } from '../../storage/snapshot-file.ts';
 import type { SnapshotReader, SnapshotStore, SnapshotToWrite } from '../../storage/snapshot-store.ts';
 import type { Alarms } from '../events/alarms.ts';
+import { counted, type WorkMeter } from '../telemetry/work-meter.ts';
 import { withSlabsReady } from './ready-slabs.ts';
 import { sinkOf } from './snapshot-sink.ts';
 import type { StateAudit } from './state-audit.ts';
@@ -63,6 +64,7 @@ interface SlotRange {
 
 export interface SnapshotsParts {
   readonly store: SnapshotStore;
+  readonly work: WorkMeter;
   readonly hello: Hello;
   readonly tls: PeerTls;
   /** When restored machines take snapshots; undefined: the default rule. */
@@ -268,6 +270,7 @@ export class Snapshots {
   fetch(wanted: WantedSnapshot): Promise<InstalledState | null> {
     this.#fetching ??= this.#fetch(wanted).finally(() => {
       this.#fetching = null;
+      this.#parts.work.current = null;
     });
     return this.#fetching;
   }
@@ -290,14 +293,17 @@ export class Snapshots {
       if (state !== null) return state;
     }
     const newest = { minSlot, maxSlot: null };
-    // Two attempts before the core is told that this failed.
-    return (await this.#ask(first, newest, onTrouble)) ?? (await this.#ask(first, newest, onTrouble));
+    // The second attempt is the last before the core is told that this failed.
+    return (
+      (await this.#ask(first, newest, onTrouble)) ??
+      (await this.#ask(first, { ...newest, isLastResort: true }, onTrouble))
+    );
   }
 
   /** Asks one peer after the other. */
   async #ask(
     first: MemberSlot,
-    range: SlotRange,
+    range: SlotRange & { readonly isLastResort?: boolean },
     onTrouble: WantedSnapshot['onTrouble'],
   ): Promise<InstalledState | null> {
     const { hello, tls, store, logger, peers, audit, alarms } = this.#parts;
@@ -308,6 +314,7 @@ export class Snapshots {
       if (this.#stop.signal.aborted) return null;
       let state: InstalledState | null = null;
       const sink = sinkOf<InstalledState>(store, {
+        work: this.#parts.work,
         onBegin: ({ slot, fileBytes }, fromByte) =>
           logger.info({ slot, fileBytes, fromByte, peer: peer.name }, 'fetching a snapshot'),
         build: (stream, whole) => this.#build(stream, whole),
@@ -337,8 +344,9 @@ export class Snapshots {
     const { store, logger } = this.#parts;
     const onDamaged = (error: Error) =>
       logger.error({ err: error }, 'a snapshot is damaged; going on with an older one');
+    const loaded = this.#parts.work.begin('load', await store.newestBytes());
     return store.load(async (stream, whole) => {
-      const state = await this.#build(stream, whole);
+      const state = await this.#build(counted(stream, loaded), whole);
       this.#found(whole());
       return state;
     }, onDamaged);

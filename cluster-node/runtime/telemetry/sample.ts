@@ -14,6 +14,7 @@ import { Tally } from '../../recorder/tally.ts';
 import { damageAlarms } from '../../storage/log/damage.ts';
 import type { Storage } from '../../storage/storage.ts';
 import { hasServed } from '../../contract/generation.ts';
+import { WorkMeter } from './work-meter.ts';
 
 export class NodeMeters {
   readonly startedAtUnixMs = Date.now();
@@ -24,6 +25,7 @@ export class NodeMeters {
   readonly fsyncSinceStart = new Histogram();
   /** How late the event loop ran the node's ticks. A node that stalls misses heartbeats. */
   readonly #lag = new LatencyWindow();
+  readonly work = new WorkMeter();
   readonly snapshotSyncs = new Histogram();
   /** For the flight recorder, whose intervals are not those of a console. */
   readonly tally = new Tally();
@@ -128,6 +130,7 @@ export function nodeGlance(sources: SampleSources): NodeGlance {
     generation: sources.loaded.config.generation?.number,
     hasServed: sources.loaded.config.generation && hasServed(core.decidedUpTo, sources.loaded.config.seed),
     behind: core.behind,
+    work: meters.work.current,
     faultySlots: core.faultySlots,
     snapshotSlot: sources.snapshotSlot,
     activeAlarms,

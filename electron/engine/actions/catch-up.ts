@@ -1,6 +1,7 @@
 /** Waits for a started node to catch up with the others. */
 
 import { awaitCatchUp } from '../changes/catch-up.ts';
+import { limitMs } from '../failures/limits.ts';
 import type { OperationRun } from '../operations/operations.ts';
 import type { ClusterStatus } from '../status/cluster-status.ts';
 import type { Outcome } from '../changes/change.ts';
@@ -8,9 +9,6 @@ import { headNow } from '../changes/follow.ts';
 import { newLeader } from './next-leader.ts';
 import type { NodePort } from '../changes/node-port.ts';
 import { type Began, onHost } from './node-service.ts';
-
-/** How long to wait for a host that has not reported yet. Right after the engine starts, none has. */
-export const HEARD_WITHIN_MS = 5000;
 
 /**
  * Waits until the node has reached the slot that the others had decided. Reports how long that took, or how far it got.
@@ -23,7 +21,7 @@ export async function catchUp(
   const { began } = at;
   const { name } = began.member;
   let outcome: Outcome = '';
-  await run.step(onHost(began, 'Catch up'), async () => {
+  await run.step(onHost(began, 'Catch up'), async (report) => {
     const head = Math.max(began.head, headNow(port.status(began.clusterId)));
     const since = port.clock();
     const isPointless = (status: ClusterStatus) => lacksQuorum(status, port.clock() - since);
@@ -32,6 +30,7 @@ export async function catchUp(
       head,
       exceptPid: at.exceptPid,
       signal: run.signal,
+      report,
       isPointless,
     });
     if (level.kind === 'pointless') {
@@ -57,5 +56,5 @@ export async function catchUp(
 function lacksQuorum(status: ClusterStatus, waitedMs: number): boolean {
   if (status.possiblyAlive.length < status.quorumSize) return true;
   const running = status.members.filter((member) => member.alive).length;
-  return running < status.quorumSize && waitedMs > HEARD_WITHIN_MS;
+  return running < status.quorumSize && waitedMs > limitMs.reports;
 }

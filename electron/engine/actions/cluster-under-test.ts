@@ -31,13 +31,13 @@ export class ScriptedCluster implements NodePort {
 
   constructor(example: Example) {
     this.example = example;
-    this.observations.waitFor = async (probe, { timeoutMs }) => {
+    this.observations.waitFor = async (probe, wait) => {
       const found = probe();
       if (found !== null) return found;
       this.happened.push('waits');
-      this.nowUnixMs += timeoutMs;
+      this.nowUnixMs += wait.timeoutMs;
       this.example = this.next ?? this.example;
-      return probe();
+      return probe() ?? (wait.hasProgressed?.() ? this.observations.waitFor(probe, wait) : null);
     };
   }
 

@@ -1,12 +1,11 @@
 /** Ends the alarms that clients have activated. An alarm that a node raises itself ends only with its cause. */
 import { listed } from '../../../cluster-node/contract/wording.ts';
+import { limitMs } from '../failures/limits.ts';
 import { type ClusterStatus, isServing } from '../status/cluster-status.ts';
 import { connectivityNow } from '../status/connectivity.ts';
 import { nextStepsOf } from '../status/next-steps.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import { follow } from '../changes/follow.ts';
-
-const REPORTED_WITHIN_MS = 3000;
 
 export const alarmsDisarm: ActionKind<ActionOf<'alarmsDisarm'>> = {
   recordedAs: 'alarmsDisarm',
@@ -31,7 +30,7 @@ export const alarmsDisarm: ActionKind<ActionOf<'alarmsDisarm'>> = {
   waitsForNobody: true,
   async run({ disarm, nodes }, { signal }, { clusterId }) {
     const ended = await disarm(clusterId);
-    await follow(nodes, { clusterId, timeoutMs: REPORTED_WITHIN_MS, signal }, (status) => !isArmed(status) || null);
+    await follow(nodes, { clusterId, timeoutMs: limitMs.reports, signal }, (status) => !isArmed(status) || null);
     const outcome = ended.length === 0 ? 'No activated alarm is left.' : `Disarmed ${listed(ended)}.`;
     return [outcome, ...stayingAlarms(nodes.status(clusterId))].join(' ');
   },

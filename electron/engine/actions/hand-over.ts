@@ -8,6 +8,7 @@ import { formatBallot } from '../../../cluster-node/contract/ballot.ts';
 import { isOutcomeUnknown } from '../agents/agent-error.ts';
 import { staysWithoutQuorum } from '../changes/stop-obstacles.ts';
 import { FailureError } from '../failures/failure.ts';
+import { limitMs } from '../failures/limits.ts';
 import type { OperationBody, OperationRun } from '../operations/operations.ts';
 import { type Advice, advice, remediesOf, textOf } from '../status/advice.ts';
 import { healthOf } from '../status/cluster-health.ts';
@@ -21,7 +22,6 @@ import type { NodePort } from '../changes/node-port.ts';
 
 const TRANSFER_TIMEOUT_MS = 5000;
 const MAX_ATTEMPTS = 3;
-const BELIEVED_WITHIN_MS = 10_000;
 /** How long to wait for the new leader if leadership has moved by itself. */
 const NEXT_WITHIN_MS = 2000;
 const HAND_OVER = 'Hand over';
@@ -34,7 +34,7 @@ export async function runFailover(
   at: { clusterId: string; target: string; isChosen?: boolean },
 ): Promise<Awaited<ReturnType<OperationBody>>> {
   // Samples of different moments show no leader for a while after a change of members or of the ballot.
-  const settled = { clusterId: at.clusterId, timeoutMs: BELIEVED_WITHIN_MS, signal: run.signal };
+  const settled = { clusterId: at.clusterId, timeoutMs: limitMs.election, signal: run.signal };
   const before =
     (await follow(port, settled, (now) => (now.leader !== null || staysWithoutQuorum(now) ? now : null))) ??
     port.status(at.clusterId);
@@ -190,7 +190,7 @@ async function confirm(
 ): Promise<number> {
   let ballot = 0;
   await run.step(CONFIRM, async () => {
-    const wait = { clusterId: at.clusterId, timeoutMs: BELIEVED_WITHIN_MS, signal: run.signal };
+    const wait = { clusterId: at.clusterId, timeoutMs: limitMs.election, signal: run.signal };
     const isNew = ({ memberSlot, ballot }: Led) => ballot > at.last.ballot && memberSlot !== at.last.memberSlot;
     const found = await follow(port, wait, (status) =>
       status.leader && isNew(status.leader) && isServing(status) ? { status, leader: status.leader } : null,
@@ -213,7 +213,7 @@ function elsewhere(status: ClusterStatus, wanted: string): FailureError {
     kind: 'transferFailed',
     message: leader
       ? `${leader.name} leads under ballot ${formatBallot(status.leader?.ballot ?? 0)}, not ${wanted}.`
-      : `There is still no leader ${formatDuration(BELIEVED_WITHIN_MS)} after the hand-over to ${wanted}.`,
+      : `There is still no leader ${formatDuration(limitMs.election)} after the hand-over to ${wanted}.`,
     nextStep: leader ? 'Fail over again if you still want that node to lead.' : 'Check which nodes can reach a quorum.',
   });
 }

@@ -9,6 +9,7 @@ import type { FaultView } from '../../contract/model.ts';
 import { isolate } from '../../contract/partitions.ts';
 import { AgentError } from '../agents/agent-error.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
+import { limitMs } from '../failures/limits.ts';
 import { isOpenCommand } from '../faults/command-view.ts';
 import type { OperationBody, OperationRun } from '../operations/operations.ts';
 import { clusterStatusOf } from '../status/cluster-status.ts';
@@ -22,7 +23,6 @@ import { together, undoCommand, undoCommands } from './undoing.ts';
 const HEAL = 'End the fault and verify';
 const HEAR = 'Wait for peers to reconnect';
 const STILL_HELD = 'stillHeld';
-const HEARD_WITHIN_MS = 10_000;
 /** A peer counts as connected if it was heard within this time. Heartbeats are much more frequent. */
 const HEARD_MS = 1000;
 
@@ -194,7 +194,7 @@ async function hearAgain(
     const links = [...cut, ...silenced.flatMap(({ memberSlot }) => isolate(memberSlot, slots))];
     const healedAt = port.clock();
     const deafNow = () => deafNodes(port.observed(clusterId), { links, healedAt, silenced });
-    const wait = { clusterId, timeoutMs: HEARD_WITHIN_MS, signal: run.signal };
+    const wait = { clusterId, timeoutMs: limitMs.election, signal: run.signal };
     const heard = await port.observations.waitFor(() => (deafNow().length === 0 ? true : null), wait);
     const deaf = deafNow();
     const unseen = unseenEnds(port.observed(clusterId), links);

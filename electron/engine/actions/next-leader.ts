@@ -1,24 +1,22 @@
 /** Finds out which node takes over after the leader has gone down. */
+import { limitMs } from '../failures/limits.ts';
 import type { OperationRun } from '../operations/operations.ts';
 import { follow, leaderChangeAfter, sayLeaderChange } from '../changes/follow.ts';
 import type { NodePort } from '../changes/node-port.ts';
 import { type Began, whole } from './node-service.ts';
 
-/** How long to wait for a new leader. */
-const LEADER_WITHIN_MS = 10_000;
-
 export async function followLeader(
   port: NodePort,
   run: OperationRun,
   began: Began,
-  { withinMs = LEADER_WITHIN_MS, otherwise = ' No other node leads: writes have stopped.' } = {},
+  { withinMs = limitMs.election, otherwise = ' No other node leads: writes have stopped.' } = {},
 ): Promise<string> {
   let sentence = otherwise;
   await run.step(whole('Follow the leader'), async () => {
     const now = port.status(began.clusterId);
     const left = now.possiblyAlive.filter((slot) => slot !== began.member.memberSlot).length;
     if (left < now.quorumSize) return { state: 'skipped', detail: 'too few voters are left for another leader' };
-    const wait = { clusterId: began.clusterId, timeoutMs: Math.min(withinMs, LEADER_WITHIN_MS), signal: run.signal };
+    const wait = { clusterId: began.clusterId, timeoutMs: Math.min(withinMs, limitMs.election), signal: run.signal };
     const status = await follow(port, wait, (now) =>
       now.leader !== null && now.leader.memberSlot !== began.member.memberSlot ? now : null,
     );

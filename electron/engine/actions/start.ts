@@ -1,6 +1,7 @@
 /** Starts one stopped node, or several at once. After a lost quorum, none can catch up until enough of them run. */
 
 import { listed } from '../../../cluster-node/contract/wording.ts';
+import { limitMs } from '../failures/limits.ts';
 import type { OperationRun } from '../operations/operations.ts';
 import { type Advice, advice } from '../status/advice.ts';
 import type { ClusterStatus } from '../status/cluster-status.ts';
@@ -8,7 +9,7 @@ import type { MemberStatus } from '../status/member-status.ts';
 import { connectivityNow } from '../status/connectivity.ts';
 import type { Outcome } from '../changes/change.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
-import { catchUp, HEARD_WITHIN_MS } from './catch-up.ts';
+import { catchUp } from './catch-up.ts';
 import type { Draft } from './draft.ts';
 import { follow, memberOf } from '../changes/follow.ts';
 import type { NodePort } from '../changes/node-port.ts';
@@ -104,7 +105,7 @@ async function startSeveral(
   );
   const started = nodes.filter((_, at) => starts[at]?.status === 'fulfilled');
   // Waits for all of them. Otherwise the first one would report a missing quorum while the others are starting.
-  const wait = { clusterId, timeoutMs: HEARD_WITHIN_MS, signal: run.signal };
+  const wait = { clusterId, timeoutMs: limitMs.reports, signal: run.signal };
   await follow(port, wait, (status) => started.every(({ nodeId }) => memberOf(status, nodeId).alive) || null);
   const outcomes = await Promise.all(
     started.map((began) => catchUp(port, run, { began, exceptPid: null, what: 'runs' })),

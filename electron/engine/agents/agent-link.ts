@@ -2,6 +2,7 @@
  * One connection to an agent, from its first line to its end. Every received line is parsed here, once. An invalid
  * line ends the connection, because the lines after it cannot be trusted.
  */
+import { Patience } from '../../../cluster-node/basics/patience.ts';
 import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { Readable, Writable } from 'node:stream';
 import type { CallError } from '../../../cluster-node/contract/admin.ts';
@@ -27,6 +28,8 @@ export interface AgentChannel {
   readonly stderr: Readable;
   /** Closes the channel, if ending its input is not enough. */
   readonly close?: () => void;
+  /** Grows while the agent uses the CPU. */
+  readonly measureCpu?: () => Promise<number | null>;
 }
 
 export type Hello = Extract<AgentMessage, { kind: 'hello' }>;
@@ -41,6 +44,7 @@ export interface LinkOptions {
   readonly onNodeEvents: (push: NodeEventsPush) => void;
 }
 
+/** A starting agent is given up after this long without data and without use of the CPU. */
 const HELLO_TIMEOUT_MS = 15_000;
 /** The agent sends a sample every second. After this long without data, it counts as lost. */
 const SILENCE_MS = 6000;
@@ -60,7 +64,11 @@ export const changingCalls: ReadonlySet<AgentCall> = new Set<AgentCall>([
   'healFault',
 ]);
 
+/** These take as long as the host is slow. The agent ends them itself if its disk hangs. */
+const longReads: ReadonlySet<AgentCall> = new Set<AgentCall>(['recording', 'logPage', 'logTail']);
+
 interface Pending {
+  readonly patience: Patience;
   readonly settle: (reply: { result: unknown } | { error: AgentError }) => void;
   readonly fail: (kind: AgentErrorKind, message: string) => AgentError;
   readonly refused: (error: CallError) => AgentError;
@@ -78,16 +86,18 @@ export class AgentLink {
   readonly #ending = Promise.withResolvers<AgentError>();
   #over = false;
   #greeted = false;
+  #hasSampled = false;
   #nextId = 1;
   #stderr = '';
-  #watchdog: NodeJS.Timeout;
+  #watchdog: Patience;
 
   constructor(options: LinkOptions) {
     this.#options = options;
     this.hello = this.#greeting.promise;
     this.hello.catch(() => undefined);
     this.ended = this.#ending.promise;
-    this.#watchdog = setTimeout(() => this.#end('timeout', 'the agent did not greet'), HELLO_TIMEOUT_MS);
+    const onLate = () => this.#end('timeout', 'the agent did not greet');
+    this.#watchdog = new Patience(HELLO_TIMEOUT_MS, onLate, { measure: options.channel.measureCpu });
     this.#listen(options.channel);
   }
 
@@ -109,7 +119,9 @@ export class AgentLink {
 
   #receive(chunk: Buffer): void {
     if (this.#over) return;
-    if (this.#greeted) this.#watch();
+    if (this.#greeted) this.#watchdog.progress();
+    // A long line is on its way, and every answer waits behind it.
+    if (!chunk.includes('\n')) for (const { patience } of this.#pending.values()) patience.progress();
     for (const message of this.#messagesIn(chunk)) this.#dispatch(message);
   }
 
@@ -129,11 +141,11 @@ export class AgentLink {
   }
 
   #watch(): void {
-    clearTimeout(this.#watchdog);
-    this.#watchdog = setTimeout(
-      () => this.#end('silent', `nothing was heard for ${formatDuration(SILENCE_MS)}`),
-      SILENCE_MS,
-    );
+    const onSilent = () => this.#end('silent', `nothing was heard for ${formatDuration(SILENCE_MS)}`);
+    // The first sample costs many times as much as a later one.
+    const measure = async () => (this.#hasSampled ? null : ((await this.#options.channel.measureCpu?.()) ?? null));
+    this.#watchdog.stop();
+    this.#watchdog = new Patience(SILENCE_MS, onSilent, { measure });
   }
 
   #dispatch(message: AgentMessage): void {
@@ -142,6 +154,7 @@ export class AgentLink {
       case 'hello':
         return this.#end('badAnswer', 'the agent greeted twice');
       case 'sample':
+        this.#hasSampled = true;
         return this.#options.onSample(message);
       case 'nodeEvents':
         return this.#options.onNodeEvents(message);
@@ -167,7 +180,7 @@ export class AgentLink {
   }
 
   /**
-   * Sends a call and waits at most `timeoutMs` for the answer. Throws AgentError. Its `outcomeUnknown` says whether a
+   * Sends a call and gives up after `timeoutMs` without progress. Throws AgentError. Its `outcomeUnknown` says whether a
    * change may have been made.
    */
   async call<C extends AgentCall>(name: C, params: AgentParams<C>, timeoutMs: number): Promise<AgentResult<C>> {
@@ -184,15 +197,17 @@ export class AgentLink {
   #exchange(request: { name: AgentCall; params: unknown; timeoutMs: number; fail: Pending['fail'] }): Promise<unknown> {
     const id = this.#nextId++;
     return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => {
+      const onLate = () => {
         this.#pending.delete(id);
         reject(request.fail('timeout', `no answer within ${formatDuration(request.timeoutMs)}`));
-      }, request.timeoutMs);
+      };
+      const patience = new Patience(request.timeoutMs, onLate, { isSlow: () => longReads.has(request.name) });
       this.#pending.set(id, {
+        patience,
         fail: request.fail,
         refused: (error) => this.#callError({ ...request, ...error }),
         settle: (reply) => {
-          clearTimeout(timer);
+          patience.stop();
           if ('error' in reply) reject(reply.error);
           else resolve(reply.result);
         },
@@ -223,7 +238,7 @@ export class AgentLink {
   #end(kind: AgentErrorKind, message: string, cause?: unknown): void {
     if (this.#over) return;
     this.#over = true;
-    clearTimeout(this.#watchdog);
+    this.#watchdog.stop();
     const said = this.#stderr.trim();
     const reason = new AgentError(
       {

@@ -3,11 +3,12 @@ import { posix } from 'node:path';
 import { type BackupJob, jobLine } from '../../../cluster-node/contract/backup-jobs.ts';
 import { type BackupNote, NOTE_ENDING, noteIn } from '../../../cluster-node/contract/backups.ts';
 import { SYSTEM_USER } from '../../../cluster-node/contract/host-layout.ts';
+import { limitMs } from '../failures/limits.ts';
 import { noOutput, type ReadingScript, type Shell } from '../port/script.ts';
 import { sh, shellQuote } from '../ssh/basics/shell-command.ts';
 
-export const LIST_LIMITS = { timeoutMs: 20_000 };
-export const READ_LIMITS = { idleTimeoutMs: 60_000 };
+export const LIST_LIMITS = { patienceMs: limitMs.doubtfulDisk };
+export const READ_LIMITS = { patienceMs: limitMs.script };
 
 /** Exit code of `timeout`. The host ends a listing itself, or each one would leave a process in a mount that hangs. */
 export const FOLDER_HANGS = 124;

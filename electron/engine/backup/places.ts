@@ -39,8 +39,6 @@ export interface BackupPlace extends Copy {
   read(name: string, toPath: string): Promise<void>;
 }
 
-const CONNECT_MS = 10_000;
-
 /** Rejects with the first error if all fail, and at once with one that no other attempt can avoid. */
 export async function firstThatWorks<T>(attempts: readonly (() => Promise<T>)[]): Promise<T> {
   const errors: unknown[] = [];
@@ -57,9 +55,7 @@ export async function firstThatWorks<T>(attempts: readonly (() => Promise<T>)[])
 }
 
 async function logIn({ port }: LiveContext, { hostId }: StoredHost, asRoot: boolean): Promise<Login> {
-  await port.connect({ hostId, asRoot: false }, AbortSignal.timeout(CONNECT_MS));
-  // Without a limit for root, because sudo may ask for its password.
-  if (asRoot) await port.connect({ hostId, asRoot });
+  await port.connect({ hostId, asRoot });
   return { hostId, asRoot };
 }
 

@@ -8,7 +8,7 @@ import { rm } from 'node:fs/promises';
 import { snapshotSizeIn, snapshotSlotIn } from '../../../cluster-node/contract/snapshot-preamble.ts';
 import type { BackupManifest } from '../../contract/backup.ts';
 import { createPrivateFile } from '../computer/private-files.ts';
-import { EtcdCallError } from '../etcd/call-error.ts';
+import { AFTER_SILENCE, EtcdCallError } from '../etcd/call-error.ts';
 import { EtcdClient } from '../etcd/client.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { ClientWay } from '../hosts/client-ways.ts';
@@ -40,7 +40,7 @@ export interface BackupRequest {
 const DIGEST_BYTES = 32;
 /** Matches names of unfinished backups: the backup's name and random hex digits. */
 export const ASIDE = /\.[0-9a-f]{8}\.part$/;
-const TIMEOUTS = { callMs: 10_000, connectMs: 5000 };
+const TIMEOUTS = { callMs: 10_000, connectMs: 5000, isPatient: true };
 
 /** Throws FailureError `fileExists`, `fileNotWritten`, `backupFailed`. */
 export async function takeBackup(
@@ -48,6 +48,7 @@ export async function takeBackup(
   { signal, report }: { signal: AbortSignal; report: StepReport },
 ): Promise<BackupManifest> {
   const failures: string[] = [];
+  let isOnlySilence = true;
   const reached = new Set<StoredMember>();
   for (const way of request.ways) {
     const { member } = way;
@@ -58,11 +59,14 @@ export async function takeBackup(
     } catch (error) {
       if (signal.aborted || error instanceof FailureError) throw error;
       if (!(error instanceof EtcdCallError && error.kind === 'notSent')) reached.add(member);
+      isOnlySilence &&= error instanceof EtcdCallError && error.isSilence;
       failures.push(`${member.name}: ${failureOf(error).message}`);
     }
   }
   const check = advice(
-    'Check that a majority of the nodes works and that this computer reaches their client ports or their hosts. Then run this again.',
+    isOnlySilence
+      ? `${AFTER_SILENCE} Then run this again.`
+      : 'Check that a majority of the nodes works and that this computer reaches their client ports or their hosts. Then run this again.',
     { kind: 'showStatus', cluster: request.cluster.name },
   );
   const lastResort = request.lastResort?.() ?? null;

@@ -9,7 +9,6 @@ import type { StoredCluster, StoredMember } from '../store/records.ts';
 
 /** `inspect` reports a damaged folder with these exit codes, too. */
 const INSPECTED = [0, 1, nodeExitCodes.dataRefused];
-const TIMEOUT_MS = 60_000;
 
 /** Each function resolves with JSON, or rejects with the reason why it could not be read. */
 export function nodeFiles(
@@ -20,11 +19,10 @@ export function nodeFiles(
   const place = hostPlace(cluster.place, '.');
   const node = place.node(nodeId);
   const run = async (words: readonly string[], expectedExitCodes: readonly number[]): Promise<unknown> => {
-    const signal = AbortSignal.timeout(TIMEOUT_MS);
     const isSystem = cluster.place === 'system';
-    const executor = await (isSystem ? privileges.root(hostId, signal) : hosts.connection(hostId, signal));
+    const executor = await (isSystem ? privileges.root(hostId) : hosts.connection(hostId));
     const command = isSystem ? sh`${words}` : sh`cd "$HOME" && ${words}`;
-    const { stdout, stderr } = await executor.exec(command, { expectedExitCodes, timeoutMs: TIMEOUT_MS });
+    const { stdout, stderr } = await executor.exec(command, { expectedExitCodes });
     try {
       return JSON.parse(stdout);
     } catch (cause) {

@@ -1,14 +1,20 @@
 /** The one wait for a started node to catch up with the others. It lasts as long as the node makes progress. */
 import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import { FailureError } from '../failures/failure.ts';
+import { limitMs } from '../failures/limits.ts';
+import type { StepReport } from '../operations/operations.ts';
 import { asNextStep, seeLog } from '../status/advice.ts';
 import type { ClusterStatus } from '../status/cluster-status.ts';
 import type { MemberStatus } from '../status/member-status.ts';
-import { follow, isLevel, memberOf } from './follow.ts';
+import { headNow, isLevel, memberOf } from './follow.ts';
 import type { NodePort } from './node-port.ts';
 import { hostOf } from './stop-obstacles.ts';
+import { followWork, sayWork } from './work-watch.ts';
 
-const PROGRESS_WITHIN_MS = 60_000;
+/** The others go on meanwhile. After a longer round than this, the node must reach their new slot too. */
+const SHORT_ROUND_MS = 15_000;
+/** A node that is no closer after this many rounds will never be. */
+const ROUNDS_IN_VAIN = 3;
 
 export interface CatchUp {
   readonly clusterId: string;
@@ -18,6 +24,7 @@ export interface CatchUp {
   /** Its old process, whose samples do not count. */
   readonly exceptPid?: number | null;
   readonly signal: AbortSignal;
+  readonly report?: StepReport;
   /** True if there is no point in waiting longer. Asked only once the new process reports. */
   readonly isPointless?: (status: ClusterStatus) => boolean;
 }
@@ -25,27 +32,38 @@ export interface CatchUp {
 export type CaughtUp =
   | { readonly kind: 'caughtUp' | 'pointless'; readonly decidedUpTo: number }
   /** `why` continues the sentence "node-2 was restarted, but …". */
-  | { readonly kind: 'logDiffers' | 'stalled'; readonly why: string };
+  | { readonly kind: 'logDiffers' | 'stalled' | 'outrun'; readonly why: string };
 
 export async function awaitCatchUp(port: NodePort, wanted: CatchUp): Promise<CaughtUp> {
-  const { clusterId, nodeId, head, exceptPid = null, signal, isPointless } = wanted;
-  let reached = -1;
-  const probe = (status: ClusterStatus): CaughtUp | number | null => {
+  let { head } = wanted;
+  let [leastGap, inVain] = [Infinity, 0];
+  for (;;) {
+    const beganAtUnixMs = port.clock();
+    const result = await reach(port, { ...wanted, head });
+    if (result.kind !== 'caughtUp' || port.clock() - beganAtUnixMs <= SHORT_ROUND_MS) return result;
+    head = headNow(port.status(wanted.clusterId));
+    const gap = head - result.decidedUpTo;
+    inVain = gap < leastGap ? 0 : inVain + 1;
+    leastGap = Math.min(leastGap, gap);
+    if (inVain < ROUNDS_IN_VAIN) continue;
+    const why = `cannot catch up, because the cluster writes faster than it copies: it was ${leastGap} slots behind, and now is ${gap}`;
+    return { kind: 'outrun', why };
+  }
+}
+
+async function reach(port: NodePort, wanted: CatchUp): Promise<CaughtUp> {
+  const { clusterId, nodeId, head, exceptPid = null, signal, report, isPointless } = wanted;
+  const probe = (status: ClusterStatus): CaughtUp | null => {
     const member = memberOf(status, nodeId);
     if (member.sample === null || member.sample.pid === exceptPid) return null;
     const { activeAlarms, decidedUpTo } = member.sample;
     if (activeAlarms.some(({ kind }) => kind === 'logDiffers'))
       return { kind: 'logDiffers', why: "its log differs from the majority's, so it does not take part" };
     if (isLevel(member, { head, exceptPid })) return { kind: 'caughtUp', decidedUpTo };
-    if (isPointless?.(status)) return { kind: 'pointless', decidedUpTo };
-    return reached < head && decidedUpTo > reached ? decidedUpTo : null;
+    return isPointless?.(status) ? { kind: 'pointless', decidedUpTo } : null;
   };
-  for (;;) {
-    const seen = await follow(port, { clusterId, timeoutMs: PROGRESS_WITHIN_MS, signal }, probe);
-    if (seen === null) return { kind: 'stalled', why: sayStalled(memberOf(port.status(clusterId), nodeId), head) };
-    if (typeof seen !== 'number') return seen;
-    reached = seen;
-  }
+  const seen = await followWork(port, { clusterId, nodeId, head, report, timeoutMs: limitMs.catchUp, signal }, probe);
+  return seen ?? { kind: 'stalled', why: sayStalled(memberOf(port.status(clusterId), nodeId), head) };
 }
 
 /** Like `awaitCatchUp`, as the result of a step. `did`: what the node did, such as "was restarted". Throws FailureError `notLevel`. */
@@ -58,12 +76,18 @@ export async function requireCatchUp(port: NodePort, wanted: CatchUp, did: strin
     kind: 'notLevel',
     host: hostOf(status, member),
     message: `${member.name} ${did}, but ${result.why}.`,
-    ...asNextStep(seeLog({ cluster: status.cluster.name, node: member.name })),
+    ...asNextStep(
+      result.kind === 'outrun'
+        ? 'Run this again while clients write less, or give the host a faster link or disk.'
+        : seeLog({ cluster: status.cluster.name, node: member.name }),
+    ),
   });
 }
 
 function sayStalled(member: MemberStatus, head: number): string {
-  return `has not caught up, and made no progress for ${formatDuration(PROGRESS_WITHIN_MS)}: ${sayDistance(member, head)}`;
+  const work = sayWork(member);
+  const distance = `${sayDistance(member, head)}${work === null ? '' : `; it ${work}`}`;
+  return `has not caught up, and was seen to make no progress for at least ${formatDuration(limitMs.catchUp)}: ${distance}`;
 }
 
 function sayDistance({ fresh, sample, service }: MemberStatus, head: number): string {

@@ -1,15 +1,31 @@
 /** Waits, sample by sample, until a cluster or a node reaches an expected state. */
 
 import { formatBallot } from '../../../cluster-node/contract/ballot.ts';
+import { limitMs } from '../failures/limits.ts';
 import type { ClusterStatus } from '../status/cluster-status.ts';
 import type { MemberStatus } from '../status/member-status.ts';
 import type { LeaderChange } from '../telemetry/leader-changes.ts';
 import type { Wait } from '../telemetry/observations.ts';
 import type { NodeReader } from './node-port.ts';
 
-/** Calls `probe` with each new status of the cluster until it returns a value. Returns null after the timeout. */
-export function follow<T>(port: NodeReader, wait: Wait, probe: (status: ClusterStatus) => T | null): Promise<T | null> {
-  return port.observations.waitFor(() => probe(port.status(wait.clusterId)), wait);
+export type Followed = Pick<NodeReader, 'observations' | 'status'>;
+
+/**
+ * Calls `probe` with each new status of the cluster until it returns a value. Returns null after the timeout, which is
+ * stretched while an agent starts.
+ */
+export function follow<T>(port: Followed, wait: Wait, probe: (status: ClusterStatus) => T | null): Promise<T | null> {
+  const isSlow = () => wait.isSlow?.() === true || hasStartingAgent(port, wait.clusterId);
+  return port.observations.waitFor(() => probe(port.status(wait.clusterId)), { ...wait, isSlow });
+}
+
+function hasStartingAgent(port: Followed, clusterId: string): boolean {
+  try {
+    return [...port.status(clusterId).hosts.values()].some(({ isAgentStarting }) => isAgentStarting);
+  } catch {
+    // The cluster is gone, which the caller finds out after its wait.
+    return false;
+  }
 }
 
 export function memberOf(status: ClusterStatus, nodeId: string): MemberStatus {
@@ -48,16 +64,13 @@ export function isHeardSince({ members, working }: ClusterStatus, sinceUnixMs: n
   );
 }
 
-/** The new leader's own report comes with its host's next sample. */
-const REPORTED_WITHIN_MS = 1500;
-
 /** The first leader change after the given time. Waits briefly for the new leader's own report. null: none is known. */
 export async function leaderChangeAfter(
   port: NodeReader,
   at: { clusterId: string; sinceUnixMs: number; signal: AbortSignal },
 ): Promise<LeaderChange | null> {
   const change = () => port.leaders.firstAfter(at.clusterId, at.sinceUnixMs);
-  const wait = { ...at, timeoutMs: REPORTED_WITHIN_MS };
+  const wait = { ...at, timeoutMs: limitMs.nextSample };
   return (await port.observations.waitFor(() => (change()?.isByLeader ? change() : null), wait)) ?? change();
 }
 

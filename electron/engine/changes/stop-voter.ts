@@ -5,6 +5,7 @@
  */
 import { STOP_TURN_MS, TURN_CALL_MS, type TurnRefusal } from '../../../cluster-node/contract/maintenance.ts';
 import { FailureError } from '../failures/failure.ts';
+import { limitMs } from '../failures/limits.ts';
 import type { ClusterStatus } from '../status/cluster-status.ts';
 import type { MemberStatus } from '../status/member-status.ts';
 import { askForTurn } from './ask-for-turn.ts';
@@ -20,17 +21,14 @@ import {
   type PlannedStop,
   staysWithoutQuorum,
 } from './stop-obstacles.ts';
+import { followWork, WorkWatch } from './work-watch.ts';
 
 export type Stopping = PlannedStop & { readonly signal: AbortSignal };
 
-/** How long to wait for nodes that may be about to work. */
-const SETTLED_WITHIN_MS = 10_000;
 /** Outlasts the turn of a console that was killed. */
 const FREE_WITHIN_MS = STOP_TURN_MS + 5000;
 const ASK_AGAIN_MS = 250;
 const LATE_ANSWERS = 3;
-/** Hosts report once a second. */
-const NEWS_WITHIN_MS = 3000;
 
 /**
  * Runs `work`, which must stop the node first and may then wait until it is back. Throws FailureError
@@ -48,8 +46,8 @@ export async function stopVoter<T>(port: NodePort, stop: Stopping, work: () => P
 /** The engine's part of the check. Call it before work that only a stop would need, such as a hand-over. */
 export async function checkStop(port: NodePort, stop: Stopping): Promise<ClusterStatus> {
   const { clusterId } = stop.consent;
-  const wait = { clusterId, timeoutMs: SETTLED_WITHIN_MS, signal: stop.signal };
-  const status = (await follow(port, wait, (now) => (isDecided(stop, now) ? now : null))) ?? port.status(clusterId);
+  const wait = { clusterId, timeoutMs: limitMs.election, signal: stop.signal };
+  const status = (await followWork(port, wait, (now) => (isDecided(stop, now) ? now : null))) ?? port.status(clusterId);
   const obstacle = obstacleTo(stop, status);
   if (obstacle !== null) throw obstacle;
   return status;
@@ -59,7 +57,8 @@ export async function checkStop(port: NodePort, stop: Stopping): Promise<Cluster
 async function admit(port: NodePort, stop: Stopping): Promise<string | undefined> {
   const { nodeId, consent, signal } = stop;
   const { clusterId } = consent;
-  const sinceUnixMs = port.clock();
+  const watch = new WorkWatch(port.status(clusterId));
+  let sinceUnixMs = port.clock();
   for (let lateAnswers = 0; ; ) {
     const status = await checkStop(port, stop);
     const { standing, memberSlot } = memberOf(status, nodeId);
@@ -92,7 +91,8 @@ async function admit(port: NodePort, stop: Stopping): Promise<string | undefined
     }
     // Nodes and engine agree that the stop takes nothing from the cluster.
     if (result.isIdle && (status.leader === null || !status.working.includes(memberSlot))) return undefined;
-    const patienceMs = result.kind === 'held' ? FREE_WITHIN_MS : SETTLED_WITHIN_MS;
+    if (watch.hasProgressed(status)) sinceUnixMs = port.clock();
+    const patienceMs = result.kind === 'held' ? FREE_WITHIN_MS : limitMs.election;
     if (port.clock() - sinceUnixMs >= patienceMs) throw refusedByNodes(stop, await checkStop(port, stop), result);
     await follow(port, { clusterId, timeoutMs: ASK_AGAIN_MS, signal }, () => null);
   }
@@ -109,7 +109,7 @@ async function checkOnNews(port: NodePort, stop: Stopping): Promise<undefined> {
   if (consent.outage) return;
   const sinceUnixMs = port.clock();
   const isNews = ({ fresh, observation }: MemberStatus) => !fresh || (observation?.observedAtUnixMs ?? 0) > sinceUnixMs;
-  const wait = { clusterId: consent.clusterId, timeoutMs: NEWS_WITHIN_MS, signal };
+  const wait = { clusterId: consent.clusterId, timeoutMs: limitMs.reports, signal };
   await follow(port, wait, ({ members }) => members.every(isNews) || null);
   await checkStop(port, stop);
 }

@@ -5,6 +5,7 @@ import { labelOf } from '../../contract/labels.ts';
 import { runsOf } from '../changes/admission.ts';
 import { conflictRefusals } from '../changes/conflicts.ts';
 import { follow, isHeardSince } from '../changes/follow.ts';
+import { limitMs } from '../failures/limits.ts';
 import { observeStored, planApply, previewApply } from '../provision/provisioning.ts';
 import { type Advice, advice, failureAsAdvice, objections } from '../status/advice.ts';
 import { type ClusterStatus, isServing } from '../status/cluster-status.ts';
@@ -21,8 +22,6 @@ import { orderBeforeApply, unfinishedGeneration } from '../status/unfinished-ord
 
 /** An engine that has just started needs this long for the first samples of a slow host. */
 const HEARD_WITHIN_MS = 15_000;
-/** Nodes that were never installed do not report. */
-const UNFINISHED_HEARD_WITHIN_MS = 5000;
 
 interface Wish {
   readonly file: ClusterFile;
@@ -114,7 +113,8 @@ async function heard({ nodes, hosts, store }: FileReader, cluster: StoredCluster
     .filter(({ hostId }) => hosts.view(hostId).reachability.failure === null && !hosts.isReachable(hostId));
   await Promise.allSettled(unasked.map(({ hostId }) => hosts.gather(hostId, undefined, { again: true })));
   const { nowUnixMs } = nodes.status(clusterId);
-  const timeoutMs = lifecycle === 'provisioned' ? HEARD_WITHIN_MS : UNFINISHED_HEARD_WITHIN_MS;
+  // Nodes that were never installed do not report.
+  const timeoutMs = lifecycle === 'provisioned' ? HEARD_WITHIN_MS : limitMs.reports;
   await follow(nodes, { clusterId, timeoutMs, signal: new AbortController().signal }, (now) => {
     const members = now.members.filter(({ hostId, standing }) => hosts.isReachable(hostId) && standing === 'voter');
     return isHeardSince({ ...now, members }, nowUnixMs) || null;

@@ -2,7 +2,7 @@
 import type { IncomingHttpHeaders } from 'node:http2';
 
 type Refusal = 'noSpace' | 'corrupt' | 'compacted' | 'futureRevision' | 'leaseNotFound' | 'unknownMethod';
-type Details = { code?: number; refusal?: Refusal | undefined; cause?: unknown };
+type Details = { code?: number; refusal?: Refusal | undefined; cause?: unknown; isSilence?: boolean };
 
 export class EtcdCallError extends Error {
   override readonly name = 'EtcdCallError';
@@ -17,18 +17,25 @@ export class EtcdCallError extends Error {
   readonly code: number | null;
   /** Set for the refusals that callers tell apart. */
   readonly refusal: Refusal | undefined;
+  /** The connection was accepted, and then nothing came in time. That says nothing about the cluster. */
+  readonly isSilence: boolean;
 
   constructor(kind: EtcdCallError['kind'], message: string, details: Details = {}) {
     super(message, details.cause === undefined ? {} : { cause: details.cause });
     this.kind = kind;
     this.code = details.code ?? null;
     this.refusal = details.refusal;
+    this.isSilence = details.isSilence ?? false;
   }
 
   get outcomeIsUnknown(): boolean {
     return this.kind === 'timeout';
   }
 }
+
+/** The next step if every node was silent. */
+export const AFTER_SILENCE =
+  'The line or the hosts may be overloaded, or the nodes stand still. The status tells which.';
 
 /** The node runs a release that does not have the method. */
 export function isUnknownMethod(error: unknown): boolean {

@@ -15,7 +15,7 @@ import { KNOWN_SNAPSHOT } from '../../../cluster-node/contract/snapshot-preamble
 import { type EtcdTimeouts, GrpcChannel } from './grpc-channel.ts';
 import type { EtcdEndpoint } from './open-session.ts';
 
-const DEFAULT_TIMEOUTS: EtcdTimeouts = { callMs: 5000, connectMs: 2000 };
+export const DEFAULT_TIMEOUTS: EtcdTimeouts = { callMs: 5000, connectMs: 2000, isPatient: true };
 
 interface Codec<T> {
   encode(message: T): { finish(): Uint8Array };

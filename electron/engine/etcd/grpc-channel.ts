@@ -4,21 +4,28 @@
  * Any failure before the session is open is `notSent`.
  */
 import http2 from 'node:http2';
+import { Patience } from '../../../cluster-node/basics/patience.ts';
 import { IMPATIENT_HEADER } from '../../../cluster-node/contract/client-calls.ts';
+import { formatBytes } from '../../../cluster-node/contract/wording.ts';
+import { FIRST_WINDOW_BYTES, sendPaced } from '../ssh/basics/paced-send.ts';
 import { type EtcdCallError, errorOfStatus } from './call-error.ts';
 import { messagesIn } from './message-splitter.ts';
 import { type EtcdEndpoint, errorOn, type Opened, openSession, type Route } from './open-session.ts';
 
 export interface EtcdTimeouts {
-  /** Timeout from a request to its answer. */
+  /** How long a call may go without progress. The node waits as long for a majority. */
   readonly callMs: number;
-  /** Timeout for opening the connection. */
+  /** For each stage of opening the connection. */
   readonly connectMs: number;
+  /** Waits longer for a node that answers pings. Not for clients whose calls measure the cluster. */
+  readonly isPatient?: boolean;
 }
 
 const PREFIX_BYTES = 5;
 /** A stream fails after this long without data. */
 const STREAM_SILENCE_MS = 20_000;
+/** Until a first connection has opened, each attempt after a silent one gets twice the time, up to this factor. */
+const MOST_CONNECT_FACTOR = 8;
 
 /** A session, and when the server last answered. That distinguishes a slow server from a lost one. */
 interface Connection extends Opened {
@@ -34,6 +41,8 @@ export class GrpcChannel {
   #opening: Promise<Connection> | null = null;
   /** The route of the last session, for messages. */
   #route: Route = 'direct';
+  #hasOpened = false;
+  #connectFactor = 1;
 
   constructor(endpoint: EtcdEndpoint, timeouts: EtcdTimeouts) {
     this.#endpoint = endpoint;
@@ -50,9 +59,7 @@ export class GrpcChannel {
   async unary(path: string, message: Uint8Array): Promise<Uint8Array> {
     const connection = await this.#usable();
     const stream = this.#open(connection, path, { 'grpc-timeout': `${Math.ceil(this.#timeouts.callMs)}m` });
-    const answer = this.#answer(stream, connection);
-    stream.end(framed(message));
-    return answer;
+    return this.#exchange(stream, connection, framed(message));
   }
 
   /**
@@ -66,16 +73,29 @@ export class GrpcChannel {
       if (headers['grpc-status'] !== undefined) status = headers;
     });
     stream.on('trailers', (headers) => (status = headers));
-    stream.setTimeout(STREAM_SILENCE_MS, () => stream.close(http2.constants.NGHTTP2_CANCEL));
+    let silence: EtcdCallError | undefined;
+    let receivedBytes = 0;
+    const patience = this.#patience(connection, STREAM_SILENCE_MS, () => {
+      silence = this.#silence(STREAM_SILENCE_MS, receivedBytes);
+      stream.destroy();
+    });
+    async function* arriving() {
+      for await (const chunk of stream as AsyncIterable<Buffer>) {
+        receivedBytes += chunk.length;
+        patience.progress();
+        yield chunk;
+      }
+    }
     stream.end(framed(message));
     try {
-      yield* messagesIn(stream);
+      yield* messagesIn(arriving());
     } catch (cause) {
-      throw this.#error('timeout', 'the connection was lost in the middle of the answer', cause as Error);
+      throw silence ?? this.#error('timeout', 'the connection was lost in the middle of the answer', cause as Error);
     } finally {
+      patience.stop();
       stream.close(http2.constants.NGHTTP2_CANCEL);
     }
-    if (status === undefined) throw this.#error('timeout', 'the answer was cut off');
+    if (status === undefined) throw silence ?? this.#error('timeout', 'the answer was cut off');
     if (status['grpc-status'] !== '0') throw errorOfStatus(status, this.#endpoint.endpoint);
   }
 
@@ -101,40 +121,74 @@ export class GrpcChannel {
     });
   }
 
-  #answer(stream: http2.ClientHttp2Stream, connection: Connection): Promise<Uint8Array> {
+  #patience({ session }: Connection, limitMs: number, onEnd: () => void): Patience {
+    if (!this.#timeouts.isPatient) return new Patience(limitMs, onEnd);
+    let [isAsked, answeredAtMs] = [false, -Infinity];
+    const ask = async () => {
+      isAsked = true;
+      if (await ping(session)) [isAsked, answeredAtMs] = [false, performance.now()];
+    };
+    const isSlow = () => {
+      if (!isAsked) void ask();
+      return performance.now() - answeredAtMs < this.#timeouts.callMs / 2;
+    };
+    return new Patience(limitMs, onEnd, { isSlow });
+  }
+
+  #silence(limitMs: number, receivedBytes: number): EtcdCallError {
+    const text =
+      receivedBytes === 0
+        ? `no answer within ${limitMs} ms`
+        : `the answer stopped for ${limitMs} ms after ${formatBytes(receivedBytes)}`;
+    return errorOn({ to: this.#endpoint, route: this.#route }, { kind: 'timeout', text, isSilence: true });
+  }
+
+  #exchange(stream: http2.ClientHttp2Stream, connection: Connection, request: Buffer): Promise<Uint8Array> {
     const startedAtMs = performance.now();
     return new Promise((resolve, reject) => {
       const chunks: Buffer[] = [];
       let status: http2.IncomingHttpHeaders | undefined;
       let failure: Error | undefined;
-      const timer = setTimeout(() => {
-        reject(this.#error('timeout', `no answer within ${this.#timeouts.callMs} ms`));
+      const patience = this.#patience(connection, this.#timeouts.callMs, () => {
+        reject(this.#silence(this.#timeouts.callMs, Buffer.concat(chunks).length));
         stream.close(http2.constants.NGHTTP2_CANCEL);
         // The server answered no call during all this time, so the connection is probably dead. The next call opens a
         // new one.
         if (connection.answeredAtMs < startedAtMs) this.#abandon(connection);
-      }, this.#timeouts.callMs);
+      });
       stream.on('response', (headers) => {
         connection.answeredAtMs = performance.now();
         if (headers['grpc-status'] !== undefined) status = headers;
       });
       stream.on('trailers', (headers) => (status = headers));
-      stream.on('data', (chunk: Buffer) => chunks.push(chunk));
+      stream.on('data', (chunk: Buffer) => chunks.push(chunk)).on('data', patience.progress);
       stream.on('error', (error) => (failure = error));
       stream.on('close', () => {
-        clearTimeout(timer);
+        patience.stop();
         if (status?.['grpc-status'] === '0') resolve(unframed(chunks));
         else if (status) reject(errorOfStatus(status, this.#endpoint.endpoint));
         else if (stream.rstCode === http2.constants.NGHTTP2_REFUSED_STREAM)
           reject(this.#error('unavailable', 'the node accepts no more requests on this connection'));
         else reject(this.#error('timeout', 'the connection was lost before the answer', failure));
       });
+      if (!this.#timeouts.isPatient || request.length <= FIRST_WINDOW_BYTES) return void stream.end(request);
+      const line = { to: stream, confirm: () => ping(connection.session), onArrived: patience.progress };
+      sendPaced([request], line).then(() => stream.end(), reject);
     });
   }
 
   async #connect(): Promise<Connection> {
     const { signal } = this.#closed;
-    const opened = await openSession(this.#endpoint, { connectMs: this.#timeouts.connectMs, signal });
+    const beganAtMs = performance.now();
+    const connectMs = this.#timeouts.connectMs * this.#connectFactor;
+    const opened = await openSession(this.#endpoint, { connectMs, signal }).catch((error: EtcdCallError) => {
+      if (error.isSilence && !this.#hasOpened)
+        this.#connectFactor = Math.min(MOST_CONNECT_FACTOR, 2 * this.#connectFactor);
+      throw error;
+    });
+    this.#hasOpened = true;
+    const neededFactor = Math.ceil((2 * (performance.now() - beganAtMs)) / this.#timeouts.connectMs);
+    this.#connectFactor = Math.max(1, Math.min(this.#connectFactor, neededFactor));
     const connection = { ...opened, answeredAtMs: 0 };
     if (signal.aborted) opened.session.destroy();
     opened.session.on('goaway', () => this.#forget(connection));
@@ -155,6 +209,13 @@ export class GrpcChannel {
   #error(kind: EtcdCallError['kind'], text: string, cause?: Error): EtcdCallError {
     return errorOn({ to: this.#endpoint, route: this.#route }, { kind, text, cause });
   }
+}
+
+/** False if the session is closing. Its open calls go on, but it takes no more pings. */
+function ping(session: http2.ClientHttp2Session): Promise<boolean> {
+  return new Promise((resolve) =>
+    session.destroyed ? resolve(false) : session.ping((error) => resolve(error === null)),
+  );
 }
 
 function isOpen({ session }: Connection): boolean {

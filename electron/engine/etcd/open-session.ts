@@ -9,6 +9,7 @@ import http2 from 'node:http2';
 import { connect, isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
+import { Patience } from '../../../cluster-node/basics/patience.ts';
 import { EtcdCallError } from './call-error.ts';
 
 export type Route = 'direct' | 'tunnel';
@@ -51,12 +52,14 @@ interface Way {
 }
 
 interface Limits {
-  /** For a direct connection with its handshake, and for the handshake through a tunnel. */
+  /** For each of TCP, TLS and HTTP/2's settings. */
   readonly connectMs: number;
   readonly signal: AbortSignal;
 }
 
 const MAX_SESSION_MEMORY_MB = 256;
+/** A long request has one after each piece. */
+const MOST_PINGS = 1000;
 /** Size of the receive window. HTTP/2's default of 64 KiB is slow over long distances. */
 const WINDOW_BYTES = 1 << 20;
 
@@ -91,7 +94,8 @@ async function firstOfBoth(to: EtcdEndpoint, tunnel: Tunnel, limits: Limits): Pr
     // Advice follows from the code of the cause. A certificate's error through the tunnel says more than a closed port.
     const causes = errors.map(({ cause }) => cause as NodeJS.ErrnoException | undefined);
     const cause = causes.findLast((one) => one?.code !== undefined) ?? causes[0];
-    throw new EtcdCallError('notSent', errors.map(({ message }) => message).join('; '), { cause });
+    const isSilence = errors.some((one) => one.isSilence);
+    throw new EtcdCallError('notSent', errors.map(({ message }) => message).join('; '), { cause, isSilence });
   } finally {
     clearTimeout(timer);
     decided.abort();
@@ -128,24 +132,28 @@ function handshake(socket: Duplex, way: Way, { connectMs, signal }: Limits): Pro
   const session = http2.connect(way.to.endpoint, {
     createConnection: () => socket,
     maxSessionMemory: MAX_SESSION_MEMORY_MB,
+    maxOutstandingPings: MOST_PINGS,
     settings: { initialWindowSize: WINDOW_BYTES },
   });
   session.once('connect', () => session.destroyed || session.setLocalWindowSize(WINDOW_BYTES));
   return new Promise((resolve, reject) => {
     const stopWaiting = () => {
-      clearTimeout(timer);
+      patience.stop();
       signal.removeEventListener('abort', onAbort);
       session.off('close', fail).off('error', fail);
     };
-    const fail = (cause?: Error) => {
+    const fail = (cause?: Error, isSilence = false) => {
       stopWaiting();
-      reject(notConnected(way, cause));
+      reject(notConnected(way, cause, isSilence));
       // A session alone would wait for a socket that is still connecting, which the system ends only after minutes.
       socket.destroy();
       session.destroy();
     };
     const onAbort = () => fail();
-    const timer = setTimeout(() => fail(new Error(`no connection within ${connectMs} ms`)), connectMs);
+    let isAccepted = way.route === 'tunnel';
+    const patience = new Patience(connectMs, () => fail(new Error(`no connection within ${connectMs} ms`), isAccepted));
+    socket.once('connect', () => (isAccepted = true));
+    socket.once('connect', patience.progress).once('secureConnect', patience.progress);
     // Streams get later errors, and reject their calls. Without a listener, an error would end the process.
     session.on('error', () => {});
     session.on('close', fail).on('error', fail);
@@ -158,17 +166,22 @@ function handshake(socket: Duplex, way: Way, { connectMs, signal }: Limits): Pro
   });
 }
 
-function notConnected(way: Way, cause: Error | undefined): EtcdCallError {
-  return errorOn(way, { kind: 'notSent', text: 'cannot connect', cause });
+function notConnected(way: Way, cause: Error | undefined, isSilence = false): EtcdCallError {
+  return errorOn(way, { kind: 'notSent', text: 'cannot connect', cause, isSilence });
 }
 
 /** An error that names the endpoint and the route. */
 export function errorOn(
   { to: { endpoint, tunnel }, route }: Way,
-  { kind, text, cause }: { kind: EtcdCallError['kind']; text: string; cause: Error | undefined },
+  {
+    kind,
+    text,
+    ...details
+  }: { kind: EtcdCallError['kind']; text: string; cause?: Error | undefined; isSilence?: boolean },
 ): EtcdCallError {
+  const { cause } = details;
   const through = route === 'tunnel' ? ` through ${tunnel?.name}` : '';
-  return new EtcdCallError(kind, `${endpoint}${through}: ${text}${cause ? `: ${inWords(cause)}` : ''}`, { cause });
+  return new EtcdCallError(kind, `${endpoint}${through}: ${text}${cause ? `: ${inWords(cause)}` : ''}`, details);
 }
 
 const NETWORK_ERRORS: Readonly<Record<string, string>> = {

@@ -160,6 +160,6 @@ export class CommandFaults {
     const connection = await this.#parts.hosts.connection(hostId, signal);
     // The braces keep a script that arrives in part from running in part.
     const stdin = `{\n${script}\n}\n`;
-    return parseHeld((await connection.exec(scriptFromStdin, { stdin, signal, timeoutMs: ANSWER_WITHIN_MS })).stdout);
+    return parseHeld((await connection.exec(scriptFromStdin, { stdin, signal, patienceMs: ANSWER_WITHIN_MS })).stdout);
   }
 }

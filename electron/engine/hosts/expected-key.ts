@@ -7,7 +7,6 @@ import type { HostConnection } from '../ssh/connection.ts';
 import type { KnownKeys } from './host-targets.ts';
 
 const PUBLIC_KEYS = 'cat /etc/ssh/ssh_host_*_key.pub 2>/dev/null || true';
-const READ_WITHIN_MS = 10_000;
 
 const fingerprintOfText = (key: string) => fingerprintOf(Buffer.from(key, 'base64'));
 
@@ -20,7 +19,7 @@ export async function refuseOtherKey(
   expected: string,
 ): Promise<void> {
   const { lines } = host.known;
-  const { stdout } = await host.connection.exec(scriptFromStdin, { stdin: PUBLIC_KEYS, timeoutMs: READ_WITHIN_MS });
+  const { stdout } = await host.connection.exec(scriptFromStdin, { stdin: PUBLIC_KEYS });
   const trusted = lines.map(({ publicKey }) => fingerprintOfText(publicKey));
   const all = [...trusted, ...(stdout.match(/(?<= )AAAA\S+/g) ?? []).map(fingerprintOfText)];
   if (all.length === 0 || all.includes(expected)) return;

@@ -45,8 +45,6 @@ export interface HostsOptions {
   readonly clock: () => number;
 }
 
-/** Timeout for collecting facts. Busy hosts have needed more than 20 s. */
-const FACTS_TIMEOUT_MS = 60_000;
 const KNOWN_FOR_MS = 5 * 60_000;
 
 interface LiveHost {
@@ -87,7 +85,7 @@ export class Hosts {
           state: () => connection.state,
           facts: async (known) => {
             const stdin = factsScript(nodeAddressesOf(host), known);
-            const { stdout } = await connection.exec(scriptFromStdin, { stdin, timeoutMs: FACTS_TIMEOUT_MS, signal });
+            const { stdout } = await connection.exec(scriptFromStdin, { stdin, signal });
             return parseFacts(stdout, { host: host.name, nowUnixMs: this.#options.clock() });
           },
         };

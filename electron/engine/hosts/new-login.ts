@@ -20,8 +20,6 @@ import { refuseOtherKey } from './expected-key.ts';
 import { factsScript, type GatheredFacts, parseFacts } from './facts.ts';
 import type { HostTargets, KnownKeys } from './host-targets.ts';
 
-const FACTS_TIMEOUT_MS = 60_000;
-
 export interface NewLogin {
   readonly before: StoredHost;
   readonly wanted: StoredHost;
@@ -49,7 +47,7 @@ export async function logInAnew(login: NewLogin, parts: NewLoginParts): Promise<
       await trustExpected(error, login, { known, target, own: parts.targets.ownKnownHosts(before) });
       return parts.connect(target);
     });
-    const options = { stdin: factsScript(nodeAddressesOf(wanted)), timeoutMs: FACTS_TIMEOUT_MS };
+    const options = { stdin: factsScript(nodeAddressesOf(wanted)) };
     const { stdout } = await connection.exec(scriptFromStdin, options);
     const gathered = parseFacts(stdout, { host: wanted.name, nowUnixMs: parts.clock() });
     const [was, is] = [before.facts?.machineId ?? null, gathered.facts.machineId];

@@ -4,6 +4,7 @@
  * every release.
  */
 import { Duplex, PassThrough } from 'node:stream';
+import { Patience } from '../../../cluster-node/basics/patience.ts';
 import { hostLayout, hostPlace, type PlaceName } from '../../../cluster-node/contract/host-layout.ts';
 import { failureOf } from '../failures/failure.ts';
 import { type ShellCommand, sh } from '../ssh/basics/shell-command.ts';
@@ -34,7 +35,7 @@ const end = (error) => { if (error) console.error(error.message); process.stdin.
   });
 })(0);`.replaceAll(/\n\s*/g, ' ');
 
-/** For the login and the start of the relay together. */
+/** For the login, and again for a relay that starts without using the CPU. */
 const OPEN_WITHIN_MS = 15_000;
 const SAID_AT_MOST = 500;
 
@@ -62,12 +63,11 @@ export function openRelay(start: (signal: AbortSignal) => Promise<HostChannel>, 
   const { promise, resolve, reject } = Promise.withResolvers<Relay>();
   const closed = new AbortController();
   const giveUp = () => stream.destroy(new Error('the attempt was given up'));
-  const timer = setTimeout(
-    () => stream.destroy(new Error(`no connection within ${OPEN_WITHIN_MS} ms`)),
-    OPEN_WITHIN_MS,
-  );
+  let measureCpu: HostChannel['measureCpu'];
+  const onLate = () => stream.destroy(new Error(`no connection within ${OPEN_WITHIN_MS} ms`));
+  const patience = new Patience(OPEN_WITHIN_MS, onLate, { measure: async () => (await measureCpu?.()) ?? null });
   const stopWaiting = () => {
-    clearTimeout(timer);
+    patience.stop();
     signal.removeEventListener('abort', giveUp);
   };
   stream.on('error', reject).on('close', () => {
@@ -79,6 +79,8 @@ export function openRelay(start: (signal: AbortSignal) => Promise<HostChannel>, 
     signal.addEventListener('abort', giveUp);
     const channel = await start(closed.signal);
     if (closed.signal.aborted) return channel.close();
+    patience.progress();
+    measureCpu = channel.measureCpu;
     stream.on('close', () => channel.close());
     let said = '';
     let isOpen = false;

@@ -1,6 +1,7 @@
 /** Reads pages of a host's system journal over SSH. Needs no agent, and shows only what the login may read. */
 import type { LogEntry, LogPage, LogPageRequest } from '../../../cluster-node/contract/log-page.ts';
 import { journalctlArguments, journalRecord } from '../../../cluster-node/formats/journalctl.ts';
+import { limitMs } from '../failures/limits.ts';
 import { ShellFragment, sh } from '../ssh/basics/shell-command.ts';
 import { SshError } from '../ssh/basics/ssh-error.ts';
 import type { HostConnection } from '../ssh/connection.ts';
@@ -10,7 +11,6 @@ export interface ReadPage extends Omit<LogPage, 'entries'> {
   readonly note?: string | null;
 }
 
-const TIMEOUT_MS = 10_000;
 /** awk program that prints the last lines, after the number of omitted ones. */
 const KEEP_NEWEST =
   '{ kept[NR % n] = $0 } END { from = NR > n ? NR - n : 0; print from; for (i = from + 1; i <= NR; i++) print kept[i % n] }';
@@ -23,7 +23,7 @@ export async function pageOfHostJournal(connection: HostConnection, request: Log
   const cut = take === 'newest' ? sh`awk -v ${`n=${wanted}`} ${KEEP_NEWEST}` : sh`{ echo 0; head -n ${wanted}; }`;
   const ask = async (words: readonly string[]) =>
     await connection.exec(sh`LC_ALL=C journalctl ${words} | ${new ShellFragment(cut)}`, {
-      timeoutMs: TIMEOUT_MS,
+      patienceMs: limitMs.doubtfulDisk,
       maxOutputBytes: 16 << 20,
     });
   const words = journalctlArguments(request);

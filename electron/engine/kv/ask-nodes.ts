@@ -2,14 +2,17 @@
  * Sends a request to a cluster's client API, to one node after the other until one answers. A request may be executed
  * twice, so it must be a read, or a change that is only made if nothing has changed since.
  */
-import { EtcdCallError } from '../etcd/call-error.ts';
+import { AFTER_SILENCE, EtcdCallError } from '../etcd/call-error.ts';
 import { EtcdClient } from '../etcd/client.ts';
 import { FailureError } from '../failures/failure.ts';
+import { limitMs } from '../failures/limits.ts';
 import type { ClientWay } from '../hosts/client-ways.ts';
 import { advice, asNextStep, joined } from '../status/advice.ts';
 import type { StoredMember } from '../store/records.ts';
 
-const TIMEOUTS = { callMs: 3000, connectMs: 2000 };
+const TIMEOUTS = { callMs: 3000, connectMs: 2000, isPatient: true };
+/** For a second attempt, at a node that was silent although it answers on its own host. */
+const SLOW_TIMEOUTS = { callMs: limitMs.start, connectMs: limitMs.start, isPatient: true };
 /** No further node is asked after the nodes that were reached have taken this long. */
 const PATIENCE_MS = 6000;
 const CHECK_KEY = 'Check the key once a majority works. Repeating the same change is safe: it is not made twice.';
@@ -18,6 +21,8 @@ export interface NodesToAsk {
   readonly cluster: string;
   /** In the order in which they are tried. */
   readonly ways: readonly ClientWay[];
+  /** Whether the samples show that this node works. */
+  readonly isWorking?: (member: StoredMember) => boolean;
   /** The operator has chosen a single node, so no majority is needed. */
   readonly isOneNode?: boolean;
   /** The request changes something. */
@@ -40,29 +45,24 @@ export interface Answered<T> {
  * have made the change, and none can tell.
  */
 export async function askNodes<T>(
-  { cluster, ways, isOneNode = false, mayChange = false, check = CHECK_KEY, isUnguarded = false }: NodesToAsk,
+  nodes: NodesToAsk,
   question: (client: EtcdClient, member: StoredMember) => Promise<T>,
 ): Promise<Answered<T>> {
-  const reached = new Set<StoredMember>();
-  let waitedMs = 0;
-  const reasons: string[] = [];
+  const { cluster, isOneNode = false, mayChange = false, check = CHECK_KEY, isUnguarded = false } = nodes;
+  const failed: Failed[] = [];
   let isRepeated = false;
   let refused: FailureError | null = null;
-  for (const way of ways) {
+  for (const { way, timeouts } of attempts(nodes, failed)) {
     const { member } = way;
-    if (waitedMs > PATIENCE_MS || (isUnguarded && isRepeated)) break;
-    if (reached.has(member)) continue;
+    if (isUnguarded && isRepeated) break;
     const startedAtMs = performance.now();
-    const client = new EtcdClient(way, TIMEOUTS);
+    const client = new EtcdClient(way, timeouts);
     try {
       return { value: await question(client, member), member, isRepeated };
     } catch (error) {
       if (!(error instanceof EtcdCallError)) throw error;
       isRepeated ||= error.outcomeIsUnknown;
-      reasons.push(`${member.name}: ${error.message}`);
-      if (error.kind === 'notSent') continue;
-      reached.add(member);
-      waitedMs += performance.now() - startedAtMs;
+      failed.push({ way, error, tookMs: performance.now() - startedAtMs });
       if (error.kind !== 'refused') continue;
       refused = refusal(cluster, member, error);
       // Only some nodes may be out of space, or older. Any other refusal would be the same on the next node.
@@ -71,8 +71,39 @@ export async function askNodes<T>(
       client.close();
     }
   }
+  const reasons = failed.map(({ way, error }) => `${way.member.name}: ${error.message}`);
   if (mayChange && isRepeated) throw unknownChange(cluster, reasons, check);
-  throw refused ?? (isOneNode ? silentNode(reasons) : noAnswer(cluster, reasons));
+  if (refused !== null) throw refused;
+  if (isOneNode) throw silentNode(reasons);
+  const isOnlySilence = failed.length > 0 && failed.every(({ error }) => error.isSilence);
+  throw isOnlySilence ? onlySilence(cluster, reasons) : noAnswer(cluster, reasons);
+}
+
+interface Failed {
+  readonly way: ClientWay;
+  readonly error: EtcdCallError;
+  readonly tookMs: number;
+}
+
+/** `failed` grows between the attempts. */
+function* attempts({ ways, isWorking }: NodesToAsk, failed: readonly Failed[]) {
+  for (const way of ways) {
+    const reached = failed.filter(({ error }) => error.kind !== 'notSent');
+    if (reached.reduce((ms, { tookMs }) => ms + tookMs, 0) > PATIENCE_MS) break;
+    if (!reached.some((one) => one.way.member === way.member)) yield { way, timeouts: TIMEOUTS };
+  }
+  const slow = failed.find(
+    ({ way, error }) => (error.isSilence || error.kind === 'timeout') && isWorking?.(way.member),
+  );
+  if (slow) yield { way: slow.way, timeouts: SLOW_TIMEOUTS };
+}
+
+function onlySilence(cluster: string, reasons: readonly string[]): FailureError {
+  return new FailureError({
+    kind: 'noAnswer',
+    message: `No node of ${cluster} answered in time. ${reasons.join('; ')}. Nothing was changed.`,
+    ...asNextStep(advice(AFTER_SILENCE, { kind: 'showStatus', cluster })),
+  });
 }
 
 function noAnswer(cluster: string, reasons: readonly string[]): FailureError {

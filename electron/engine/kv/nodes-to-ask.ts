@@ -30,6 +30,7 @@ export function nodesOfClusters({ store, ways, nodes }: LiveContext): NodesFor {
     return {
       cluster: cluster.name,
       isOneNode: asKnownBy !== null,
+      isWorking: ({ memberSlot }) => nodes.status(clusterId).working.includes(memberSlot),
       maxRequestBytes,
       ways: await ways.asConsole(cluster, inOrder),
     };

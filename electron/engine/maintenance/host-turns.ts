@@ -13,6 +13,7 @@ import { conflictOf } from '../changes/conflicts.ts';
 import { follow } from '../changes/follow.ts';
 import type { NodePort } from '../changes/node-port.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
+import { limitMs } from '../failures/limits.ts';
 import type { Operations, StepReport } from '../operations/operations.ts';
 import type { MemberStatus } from '../status/member-status.ts';
 import { maintenanceOf } from '../status/maintenance.ts';
@@ -32,8 +33,6 @@ export interface Waiting {
   readonly signal: AbortSignal;
   readonly report: StepReport;
 }
-
-const REPORTED_WITHIN_MS = 3000;
 
 const failures: Readonly<Record<TurnRefusal['kind'], readonly [FailureKind, nextStep: string]>> = {
   held: ['busy', 'Wait until that has ended.'],
@@ -97,7 +96,7 @@ export class HostTurns {
   /** So that a status right after the operation agrees with it. */
   async #awaitReports(isHeld: boolean, { signal }: Waiting): Promise<void> {
     for (const { clusterId, nodeId } of this.#members)
-      await follow(this.#parts.nodes, { clusterId, timeoutMs: REPORTED_WITHIN_MS, signal }, (now) =>
+      await follow(this.#parts.nodes, { clusterId, timeoutMs: limitMs.reports, signal }, (now) =>
         (maintenanceOf(now)?.nodeId === nodeId) === isHeld ? now : null,
       );
   }

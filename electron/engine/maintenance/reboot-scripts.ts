@@ -9,7 +9,6 @@ import { sh } from '../ssh/basics/shell-command.ts';
 export const runCommand: Script<string> = {
   name: 'runCommand',
   effect: 'changes',
-  limits: {},
   shell: (command) => sh`output=$(mktemp) && exec 3>"$output" 4<"$output" && rm "$output" || exit
 (eval ${command}) </dev/null >&3 2>&3 3>&- 4<&-
 status=$?
@@ -23,7 +22,6 @@ exit $status
 export const rebootOnce: Script<string> = {
   name: 'reboot',
   effect: 'changes',
-  limits: {},
   shell: (bootId) => ({
     command: sh`[ "$(cat /proc/sys/kernel/random/boot_id)" != ${bootId} ] || PATH=$PATH:/usr/sbin:/sbin reboot`,
   }),

@@ -23,6 +23,11 @@ it('tells bytes, rate and time left, and does not count what was there already',
   expect(details).toEqual(['40 MiB of 100 MiB', '45 MiB of 100 MiB', '60 MiB of 100 MiB, 10 MiB/s, 4 s left']);
 });
 
+it('forgets a fast beginning', () => {
+  const slow = Array.from({ length: 30 }, (_, second) => [1000 + 1000 * second, (100 + second) * MIB] as const);
+  expect(told(729 * MIB, [[0, 0], ...slow]).at(-1)).toBe('129 MiB of 729 MiB, 1 MiB/s, 10 min left');
+});
+
 it('says that a total is an estimate, and forgets it once more has come', () => {
   const details: string[] = [];
   const tell = transferReport({ progress: (_ratio, detail) => details.push(detail ?? '') }, () => 0);

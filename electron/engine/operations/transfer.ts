@@ -13,24 +13,34 @@ export interface Transferred {
 
 /** How long the rate is not shown, because it still varies a lot. */
 const SETTLED_MS = 1000;
+/** The rate is that of about this time, so it follows a line that changes. */
+const RECENT_MS = 20_000;
 
 /**
  * Returns a function to call whenever bytes arrive. Bytes from an earlier, interrupted transfer do not count for the
  * rate.
  */
 export function transferReport(report: StepReport, nowMs = () => performance.now()): (seen: Transferred) => void {
-  let first: { readonly atMs: number; readonly sentBytes: number } | null = null;
+  const marks: { readonly atMs: number; readonly sentBytes: number }[] = [];
   return ({ sentBytes, totalBytes: total, isAbout = false }) => {
     const totalBytes = isAbout && total !== null && total < sentBytes ? null : total;
-    first ??= { atMs: nowMs(), sentBytes };
-    const elapsedMs = nowMs() - first.atMs;
+    const now = { atMs: nowMs(), sentBytes };
+    if (sentBytes < (marks.at(-1)?.sentBytes ?? 0)) marks.length = 0;
+    if (now.atMs - (marks.at(-1)?.atMs ?? -Infinity) >= SETTLED_MS) marks.push(now);
+    while (now.atMs - (marks[1]?.atMs ?? Infinity) >= RECENT_MS) marks.shift();
+    const [first = now] = marks;
+    const elapsedMs = now.atMs - first.atMs;
     const bytesPerSecond = elapsedMs < SETTLED_MS ? 0 : ((sentBytes - first.sentBytes) / elapsedMs) * 1000;
     const ofAll = totalBytes === null ? '' : ` of ${isAbout ? 'about ' : ''}${formatBytes(totalBytes)}`;
     const parts = [`${formatBytes(sentBytes)}${ofAll}`];
     if (bytesPerSecond > 0) {
       parts.push(`${formatBytes(bytesPerSecond)}/s`);
-      if (totalBytes !== null) parts.push(`${Math.ceil((totalBytes - sentBytes) / bytesPerSecond)} s left`);
+      if (totalBytes !== null) parts.push(sayLeft((totalBytes - sentBytes) / bytesPerSecond));
     }
     report.progress(totalBytes === null || totalBytes === 0 ? 0 : sentBytes / totalBytes, parts.join(', '));
   };
+}
+
+function sayLeft(seconds: number): string {
+  return seconds < 120 ? `${Math.ceil(seconds)} s left` : `${Math.round(seconds / 60)} min left`;
 }

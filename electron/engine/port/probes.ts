@@ -6,7 +6,6 @@ import { noOutput, type ReadingScript } from './script.ts';
 export const answer: ReadingScript<null, void> = {
   name: 'answer',
   effect: 'reads',
-  limits: {},
   shell: () => ({ command: sh`true` }),
   read: noOutput,
 };
@@ -14,7 +13,6 @@ export const answer: ReadingScript<null, void> = {
 export const hasFolder: ReadingScript<string, boolean> = {
   name: 'hasFolder',
   effect: 'reads',
-  limits: {},
   shell: (path) => ({ command: sh`[ ! -d ${path} ] || echo there` }),
   read: (stdout) => stdout.includes('there'),
 };

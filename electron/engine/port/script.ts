@@ -3,6 +3,7 @@
  * host acts on the input alone, so the input is data and never shell lines.
  */
 import type { ShellCommand } from '../ssh/basics/shell-command.ts';
+import type { ExecOptions } from '../ssh/command-run.ts';
 
 /** The simulated host has one implementation for each, and does not compile without it. */
 export type ScriptName =
@@ -39,18 +40,12 @@ export type ScriptName =
 /** Text is a script for `sh -s`, which does not appear in the host's process list. */
 export type Shell = string | { readonly command: ShellCommand; readonly stdin?: string };
 
-export interface ScriptLimits {
-  /** For the whole script. Default: 30,000. */
-  readonly timeoutMs?: number;
-  /** Instead of `timeoutMs`, for transfers: the longest time without data. */
-  readonly idleTimeoutMs?: number;
-  readonly maxOutputBytes?: number;
-}
+export type ScriptLimits = Readonly<Pick<ExecOptions, 'patienceMs' | 'timeoutMs' | 'maxOutputBytes'>>;
 
 interface ScriptWith<Effect, Input, Output> {
   readonly name: ScriptName;
   readonly effect: Effect;
-  readonly limits: ScriptLimits;
+  readonly limits?: ScriptLimits;
   readonly shell: (input: Input) => Shell | Promise<Shell>;
   /** Only called if the script has ended with 0. */
   readonly read: (stdout: string, input: Input) => Output;

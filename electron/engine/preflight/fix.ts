@@ -41,7 +41,7 @@ export function beginFix(parts: HostContext, request: FixRequest): Operation {
     const execute = async () => {
       const root = await parts.privileges.root(hostId, signal);
       const script = `set -e\n${commands.join('\n')}\n`;
-      await root.exec(scriptFromStdin, { stdin: script, timeoutMs: 60_000, signal });
+      await root.exec(scriptFromStdin, { stdin: script, signal });
     };
     return runFix(run, { request, host, deeds: { look, execute } });
   });

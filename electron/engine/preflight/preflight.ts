@@ -8,6 +8,7 @@ import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_HEARTBEAT_MS } from '../../../clus
 import type { CheckItem, CheckLink } from '../../contract/checks.ts';
 import { nodeAddressesOf } from '../../contract/host-network.ts';
 import type { PreflightRequest } from '../../contract/preflight.ts';
+import { limitMs } from '../failures/limits.ts';
 import type { HostContext } from '../hosts/context.ts';
 import { type GatheredFacts, listeningIn } from '../hosts/facts.ts';
 import { plannedHost } from '../provision/apply/planned-host.ts';
@@ -105,7 +106,7 @@ async function look(parts: HostContext, { hostId, request, signal, machines }: L
   const { name } = hosts.get(hostId);
   const ask = async (isKnownMachine: boolean) => {
     const stdin = probeScript(request.dataDir, { isKnownMachine });
-    return (await connection.exec(scriptFromStdin, { stdin, timeoutMs: 30_000, signal })).stdout;
+    return (await connection.exec(scriptFromStdin, { stdin, signal })).stdout;
   };
   const whole = async (): Promise<Machine> => {
     const probed = await ask(false);
@@ -148,7 +149,12 @@ async function measureSync(
   { rights, data }: HostProbe,
   signal: AbortSignal,
 ): Promise<DiskSync | null> {
-  const options = { stdin: diskSyncScript(data.at), timeoutMs: 30_000, expectedExitCodes: [0, 1], signal };
+  const options = {
+    stdin: diskSyncScript(data.at),
+    patienceMs: limitMs.doubtfulDisk,
+    expectedExitCodes: [0, 1],
+    signal,
+  };
   const elevation = { kind: 'sudo', password: null, needsTerminal: false } as const;
   const executor = rights === 'sudo' ? elevated(connection, elevation) : connection;
   return parseDiskSync((await executor.exec(scriptFromStdin, options)).stdout);

@@ -73,8 +73,6 @@ interface FollowOrder extends Pick<ApplyOptions, 'says'> {
   readonly moves: boolean;
 }
 
-const ANSWERS_WITHIN_MS = 15_000;
-
 /** New addresses need an apply, which replaces certificates and tells all nodes. Otherwise only the record changes. */
 export const followHost: Change<FollowOrder, ApplyFacts, ProvisioningParts> = {
   name: 'followHost',
@@ -233,8 +231,7 @@ async function hostsAway({ hosts, store }: Reader, cluster: StoredCluster, move:
   const others = store.listMembers(cluster.clusterId).filter(({ hostId }) => hostId !== move.before.hostId);
   const away: string[] = [];
   await allHosts(others, async ({ hostId }) => {
-    const signal = AbortSignal.timeout(ANSWERS_WITHIN_MS);
-    await hosts.gather(hostId, signal, { again: true }).catch(() => away.push(hosts.get(hostId).name));
+    await hosts.gather(hostId, undefined, { again: true }).catch(() => away.push(hosts.get(hostId).name));
   });
   return away.toSorted();
 }

@@ -1,20 +1,15 @@
 /** Reads the nodes' flight records through their hosts' agents, and puts them on the engine's clock. */
-import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type RecordingPage, type RecordingRequest, unpack } from '../../../cluster-node/contract/recording.ts';
 import type { NodeRecording } from '../../contract/causes.ts';
 import { AgentError } from '../agents/agent-error.ts';
-import { FailureError, failureOf } from '../failures/failure.ts';
+import { failureOf } from '../failures/failure.ts';
 import type { HostContext } from '../hosts/context.ts';
 import { type Advice, advice, failureAsAdvice, remediesOf, textOf } from '../status/advice.ts';
 import type { StoredMember } from '../store/records.ts';
 import { withTrueEnds } from './true-ends.ts';
 
-/** An engine that has just started is still logging in. */
-const CONNECT_MS = 10_000;
 const LOOK_AGAIN_MS = 50;
-/** A host that hangs is often the incident itself. It must not hold up the answer. */
-const ANSWER_MS = 4000;
 /** More than a whole record has. */
 const MOST_PAGES = 100;
 
@@ -38,16 +33,12 @@ async function readNode(
   let offsetMs = 0;
   let problem: Advice | null = null;
   try {
-    for (let ms = 0; ms < CONNECT_MS && agents.stateOf(hostId)?.kind === 'connecting'; ms += LOOK_AGAIN_MS)
-      await sleep(LOOK_AGAIN_MS);
-    offsetMs = Math.round(await inTime(clockOffsetMs(parts, hostId), hostName));
+    await untilTried(agents, hostId);
+    offsetMs = Math.round(await clockOffsetMs(parts, hostId));
     const toUnixMs = period.toUnixMs + offsetMs;
     let fromUnixMs: number | null = period.fromUnixMs + offsetMs;
     while (fromUnixMs !== null && pages.length < MOST_PAGES) {
-      const page: RecordingPage = await inTime(
-        agents.call(hostId, 'recording', { ...period, nodeId, fromUnixMs, toUnixMs }),
-        hostName,
-      );
+      const page: RecordingPage = await agents.call(hostId, 'recording', { ...period, nodeId, fromUnixMs, toUnixMs });
       pages.push(page);
       fromUnixMs = page.nextUnixMs;
     }
@@ -83,12 +74,9 @@ async function clockOffsetMs({ agents, clock }: HostContext, hostId: string): Pr
   return unixMs - (askedAt + clock()) / 2;
 }
 
-function inTime<T>(answer: Promise<T>, host: string): Promise<T> {
-  const late = sleep(ANSWER_MS, null, { ref: false }).then(() => {
-    const message = `${host} did not answer within ${formatDuration(ANSWER_MS)}`;
-    throw new FailureError({ kind: 'timeout', message, nextStep: 'Ask again when the host and its disk answer.' });
-  });
-  return Promise.race([answer, late]);
+/** An engine that has just started is still logging in. That attempt ends by itself if the host is dead. */
+async function untilTried(agents: HostContext['agents'], hostId: string): Promise<void> {
+  while (agents.stateOf(hostId)?.kind === 'connecting') await sleep(LOOK_AGAIN_MS);
 }
 
 function problemOf(error: unknown, host: string): Advice {

@@ -3,8 +3,12 @@
  * ended.
  */
 import type { Readable, Writable } from 'node:stream';
+import { Patience } from '../../../cluster-node/basics/patience.ts';
+import { formatBytes, formatDuration } from '../../../cluster-node/contract/wording.ts';
+import { limitMs } from '../failures/limits.ts';
 import type { CommandExit, RunningCommand } from './basics/link.ts';
 import { hasOwnPart, ownOutput, ownPart } from './basics/own-output.ts';
+import { FIRST_WINDOW_BYTES, sendPaced } from './basics/paced-send.ts';
 import type { ShellCommand } from './basics/shell-command.ts';
 import { SshError, type SshErrorDetails } from './basics/ssh-error.ts';
 
@@ -15,10 +19,14 @@ export interface ExecOptions {
   stdin?: string | Uint8Array | Readable | undefined;
   /** Receives stdout, of any size, and is ended with it. The result's `stdout` then has only its beginning. */
   stdoutTo?: Writable | undefined;
-  /** Timeout for the whole command, including the connection. Default: 30,000. */
+  /** Hears how many bytes of `stdin` have reached the host, if that is a stream or long. */
+  onArrived?: ((bytes: number) => void) | undefined;
+  /** How long the command may go without input, output and use of the CPU. Default: `limitMs.script`. */
+  patienceMs?: number | undefined;
+  /** Instead of `patienceMs`, where the time itself is judged: a limit for all of it, including the connection. */
   timeoutMs?: number | undefined;
-  /** Used instead of `timeoutMs`, for transfers: maximum time without data in either direction. */
-  idleTimeoutMs?: number | undefined;
+  /** Names the command in errors, in place of a script of many lines. */
+  shownAs?: string | undefined;
   /** Maximum size of stdout and of stderr, in bytes. Default: 4 MiB. Longer output is an error and is never cut. */
   maxOutputBytes?: number | undefined;
   signal?: AbortSignal | undefined;
@@ -30,7 +38,12 @@ export interface ExecResult {
   stderr: string;
 }
 
-export const DEFAULT_EXEC_TIMEOUT_MS = 30_000;
+interface RunParts {
+  /** Why the connection has ended. null: it has not. */
+  lost: () => SshError | null;
+  measureCpu: () => Promise<number | null>;
+}
+
 const DEFAULT_MAX_OUTPUT_BYTES = 4 << 20;
 const SENT_BUT_UNKNOWN = 'It may or may not have taken effect: check the host before you repeat it.';
 
@@ -39,17 +52,17 @@ export class CommandRun {
   readonly #place: { host: string; command: ShellCommand };
   readonly #options: ExecOptions;
   readonly #output = { stdout: new BoundedBytes(), stderr: new BoundedBytes() };
-  #timer: NodeJS.Timeout | undefined;
+  #patience: Patience | undefined;
+  #sentBytes = 0;
+  #receivedBytes = 0;
 
   constructor(place: { host: string; command: ShellCommand }, options: ExecOptions) {
     this.#place = place;
     this.#options = options;
   }
 
-  /** Waits for the end, within `timeoutMs` or the idle timeout. `lost` returns why the connection ended, or null. */
-  async on(running: RunningCommand, parts: { timeoutMs: number; lost: () => SshError | null }): Promise<ExecResult> {
-    const { signal, idleTimeoutMs } = this.#options;
-    const timeoutMs = idleTimeoutMs ?? parts.timeoutMs;
+  async on(running: RunningCommand, parts: RunParts): Promise<ExecResult> {
+    const { signal, timeoutMs, patienceMs = limitMs.script } = this.#options;
     let stop = (_error: SshError): void => {};
     const onAbort = (): void => stop(this.#aborted());
     try {
@@ -58,7 +71,10 @@ export class CommandRun {
           reject(error);
           running.stop();
         };
-        this.#timer = setTimeout(() => stop(this.#timedOut(timeoutMs)), timeoutMs);
+        this.#patience =
+          timeoutMs === undefined
+            ? new Patience(patienceMs, () => stop(this.#stalled(patienceMs)), { measure: parts.measureCpu })
+            : new Patience(timeoutMs, () => stop(this.#timedOut(timeoutMs)));
         signal?.addEventListener('abort', onAbort, { once: true });
         this.#collect(running, stop);
         this.#feed(running, stop);
@@ -66,7 +82,7 @@ export class CommandRun {
         if (signal?.aborted === true) onAbort();
       });
     } finally {
-      clearTimeout(this.#timer);
+      this.#patience?.stop();
       signal?.removeEventListener('abort', onAbort);
     }
     return this.#judge(running.exit, parts.lost());
@@ -86,6 +102,7 @@ export class CommandRun {
     }
     running.stdout.on('data', (chunk: Buffer) => {
       this.#sawProgress();
+      this.#receivedBytes += chunk.length;
       this.#output.stdout.add(chunk, maxBytes);
     });
     const nextStep = 'Make room on this computer, and run the step again.';
@@ -95,27 +112,41 @@ export class CommandRun {
   }
 
   #feed(running: RunningCommand, stop: (error: SshError) => void): void {
-    const { stdin } = this.#options;
-    if (stdin === undefined || typeof stdin === 'string' || stdin instanceof Uint8Array) {
-      running.stdin.end(stdin ?? '');
-      return;
-    }
-    stdin.on('data', () => this.#sawProgress());
-    stdin.on('error', (cause) =>
-      stop(this.#error('localFile', 'the input for the command could not be read', { cause })),
-    );
+    const { stdin = '', onArrived } = this.#options;
+    const isWhole = typeof stdin === 'string' || stdin instanceof Uint8Array;
+    if (isWhole && stdin.length <= FIRST_WINDOW_BYTES) return void running.stdin.end(stdin);
+    let isClosed = false;
     // A command may end before it has read everything. Then the source must be closed.
-    void running.closed.then(() => stdin.destroy());
-    stdin.pipe(running.stdin);
+    void running.closed.then(() => {
+      isClosed = true;
+      if (!isWhole) stdin.destroy();
+    });
+    const arrived = (bytes: number) => {
+      if (isClosed) return;
+      this.#sentBytes = bytes;
+      this.#sawProgress();
+      onArrived?.(bytes);
+    };
+    const line = { to: running.stdin, confirm: running.confirm, onArrived: arrived };
+    sendPaced(isWhole ? [Buffer.from(stdin)] : stdin, line).then(
+      () => running.stdin.end(),
+      (cause) => isClosed || stop(this.#error('localFile', 'the input for the command could not be read', { cause })),
+    );
   }
 
   #sawProgress(): void {
-    if (this.#options.idleTimeoutMs !== undefined) this.#timer?.refresh();
+    if (this.#options.timeoutMs === undefined) this.#patience?.progress();
+  }
+
+  /** Continues a sentence. Empty unless this is a transfer. */
+  #howFar(): string {
+    if (this.#sentBytes > 0) return `, after ${formatBytes(this.#sentBytes)} had reached the host`;
+    return this.#receivedBytes > 0 ? `, after ${formatBytes(this.#receivedBytes)} had come from the host` : '';
   }
 
   #judge(exit: CommandExit | null, lost: SshError | null): ExecResult {
     if (exit === null) {
-      throw this.#error('outcomeUnknown', 'the connection ended while the command ran', {
+      throw this.#error('outcomeUnknown', `the connection ended while the command ran${this.#howFar()}`, {
         nextStep: SENT_BUT_UNKNOWN,
         cause: lost,
       });
@@ -144,11 +175,13 @@ export class CommandRun {
 
   #timedOut(timeoutMs: number): SshError {
     const cause = new Error(`not finished within ${timeoutMs} ms`);
-    const problem =
-      this.#options.idleTimeoutMs === undefined
-        ? `the command had not finished after ${timeoutMs} ms`
-        : `no data was transferred for ${timeoutMs} ms`;
+    const problem = `the command had not finished after ${timeoutMs} ms`;
     return this.#error('outcomeUnknown', problem, { nextStep: SENT_BUT_UNKNOWN, cause });
+  }
+
+  #stalled(patienceMs: number): SshError {
+    const problem = `the command printed nothing and was not seen to work for ${formatDuration(patienceMs)}${this.#howFar()}`;
+    return this.#error('outcomeUnknown', problem, { nextStep: SENT_BUT_UNKNOWN });
   }
 
   #aborted(): SshError {
@@ -162,7 +195,8 @@ export class CommandRun {
 
   #error(kind: SshErrorDetails['kind'], problem: string, more: Partial<SshErrorDetails> = {}): SshError {
     const nextStep = 'Read the output of the command, fix the problem on the host, and run the step again.';
-    const { host, command } = this.#place;
+    const { host } = this.#place;
+    const command = this.#options.shownAs ?? this.#place.command;
     return new SshError({ kind, problem, host, command, stderr: this.#output.stderr.text(), nextStep, ...more });
   }
 }

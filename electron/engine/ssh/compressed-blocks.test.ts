@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gunzipSync, zstdDecompressSync } from 'node:zlib';
 import { expect, it, vi } from 'vitest';
-import { BLOCK_BYTES, compressedBlocks, forgetBlocks } from './compressed-blocks.ts';
+import { BLOCK_BYTES, BlockOffsets, compressedBlocks, forgetBlocks } from './compressed-blocks.ts';
 
 it('compresses each block once for several hosts, and can begin anywhere', async () => {
   const content = Buffer.alloc(2.5 * BLOCK_BYTES, 'seven b');
@@ -15,6 +15,14 @@ it('compresses each block once for several hosts, and can begin anywhere', async
   forgetBlocks(source.sha256);
   await arrivesFrom(0);
   expect(read).toHaveBeenCalledTimes(7);
+});
+
+it('tells how much of the file has arrived, also within a block', () => {
+  const offsets = new BlockOffsets(500);
+  offsets.add(1000, 100);
+  offsets.add(2000, 1000);
+  expect([0, 50, 100, 600, 1100].map((sent) => offsets.fileByteAt(sent))).toEqual([500, 750, 1000, 1500, 2000]);
+  expect(new BlockOffsets(500).fileByteAt(70)).toBe(570);
 });
 
 it('gives each host the blocks of its own codec', async () => {

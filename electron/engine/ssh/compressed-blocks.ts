@@ -30,18 +30,41 @@ export interface BlockSource {
 /** Keyed by the file's digest, the codec and the offset of the block. */
 const blocks = new Map<string, Promise<Buffer>>();
 
-/** `onBlock` hears up to which offset the file has been handed out. */
+/** `onBlock` hears of each block before it is handed out: where it ends in the file, and its compressed size. */
 export async function* compressedBlocks(
   source: BlockSource,
   codec: Codec,
   fromByte: number,
-  onBlock: (endByte: number) => void,
+  onBlock: (endByte: number, sentBytes: number) => void,
 ): AsyncGenerator<Buffer> {
   for (let at = fromByte; at < source.totalBytes; ) {
     const end = Math.min(source.totalBytes, at - (at % BLOCK_BYTES) + BLOCK_BYTES);
-    yield await blockOf(source, codec, at, end);
-    onBlock(end);
+    const block = await blockOf(source, codec, at, end);
+    onBlock(end, block.length);
+    yield block;
     at = end;
+  }
+}
+
+/** Finds how far into the file a number of compressed bytes reaches. */
+export class BlockOffsets {
+  #before: { fileByte: number; sentByte: number };
+  readonly #ends: { fileByte: number; sentByte: number }[] = [];
+
+  constructor(fromByte: number) {
+    this.#before = { fileByte: fromByte, sentByte: 0 };
+  }
+
+  readonly add = (endByte: number, sentBytes: number): void => {
+    this.#ends.push({ fileByte: endByte, sentByte: (this.#ends.at(-1) ?? this.#before).sentByte + sentBytes });
+  };
+
+  /** `sentByte` must not fall from call to call. Without blocks, the bytes are those of the file. */
+  fileByteAt(sentByte: number): number {
+    while (sentByte >= (this.#ends[0]?.sentByte ?? Infinity)) this.#before = this.#ends.shift() ?? this.#before;
+    const [before, end] = [this.#before, this.#ends[0]];
+    const ratio = end ? (end.fileByte - before.fileByte) / (end.sentByte - before.sentByte) : 1;
+    return before.fileByte + Math.floor((sentByte - before.sentByte) * ratio);
   }
 }
 

@@ -5,7 +5,10 @@
  */
 import type { Duplex } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
+import { Patience } from '../../../cluster-node/basics/patience.ts';
+import { limitMs } from '../failures/limits.ts';
 import { ConcurrencyLimit } from './basics/concurrency-limit.ts';
+import { givenUp, orGiveUp } from './basics/give-up.ts';
 import {
   isSessionShortage,
   type Link,
@@ -22,7 +25,8 @@ import { ownOutput } from './basics/own-output.ts';
 import { type ShellCommand, sh } from './basics/shell-command.ts';
 import { needsOperator, SshError } from './basics/ssh-error.ts';
 import { hostLabel, type SshTarget, targetLabel } from './basics/target.ts';
-import { CommandRun, DEFAULT_EXEC_TIMEOUT_MS, type ExecOptions, type ExecResult } from './command-run.ts';
+import { CommandRun, type ExecOptions, type ExecResult } from './command-run.ts';
+import { cpuMeasure } from './cpu-use.ts';
 import { dial } from './dial.ts';
 import { type HostChannel, type HostShell, hostChannel } from './host-channel.ts';
 import type { WakeSenses } from './wake.ts';
@@ -133,17 +137,27 @@ export class HostConnection {
 
   /** Runs `command` with /bin/sh in the home folder and waits for its end. Throws SshError. */
   async exec(command: ShellCommand, options: ExecOptions = {}): Promise<ExecResult> {
-    const endsAt = performance.now() + (options.timeoutMs ?? DEFAULT_EXEC_TIMEOUT_MS);
-    const leftMs = (): number => Math.max(1, Math.ceil(endsAt - performance.now()));
-    const here = this.#withChannel(
-      toStart(command),
-      { signal: options.signal, timeoutMs: leftMs() },
-      async (link, running) => {
-        const run = new CommandRun({ host: this.label, command }, options);
-        return await run.on(running, { timeoutMs: leftMs(), lost: () => this.#losses.get(link) ?? null });
-      },
+    const { signal, timeoutMs, patienceMs = limitMs.script } = options;
+    const beganAtMs = performance.now();
+    const withTimeLeft = (): ExecOptions =>
+      timeoutMs === undefined
+        ? options
+        : { ...options, timeoutMs: Math.max(1, Math.ceil(beganAtMs + timeoutMs - performance.now())) };
+    const here = this.#withChannel(toStart(command), { signal, timeoutMs: timeoutMs ?? patienceMs }, (link, running) =>
+      new CommandRun({ host: this.label, command }, withTimeLeft()).on(running, {
+        lost: () => this.#losses.get(link) ?? null,
+        measureCpu: this.#cpuMeasure(running),
+      }),
     );
-    return await this.#orBeside(here, (beside) => beside.exec(command, { ...options, timeoutMs: leftMs() }));
+    return await this.#orBeside(here, (beside) => beside.exec(command, withTimeLeft()));
+  }
+
+  #cpuMeasure({ stdout, closed }: RunningCommand): () => Promise<number | null> {
+    return cpuMeasure(stdout, (command) => {
+      const ended = new AbortController();
+      void closed.then(() => ended.abort());
+      return this.exec(command, { timeoutMs: limitMs.script, signal: ended.signal });
+    });
   }
 
   /**
@@ -151,17 +165,17 @@ export class HostConnection {
    * for the start.
    */
   async channel(command: ShellCommand, options: WaitOptions & { timeoutMs?: number } = {}): Promise<HostChannel> {
-    const waits = { signal: options.signal, timeoutMs: options.timeoutMs ?? DEFAULT_EXEC_TIMEOUT_MS };
+    const waits = { signal: options.signal, timeoutMs: options.timeoutMs ?? limitMs.script };
     const here = this.#withChannel(toStart(command), waits, async (link, running) => {
       const kept = this.#kept(link, running, command);
-      return { ...kept, stdout: ownOutput(kept.stdout) };
+      return { ...kept, stdout: ownOutput(kept.stdout), measureCpu: this.#cpuMeasure(running) };
     });
     return await this.#orBeside(here, (beside) => beside.channel(command, options));
   }
 
   /** Starts the login's shell in a terminal. It lives as long as the connection. Throws SshError. */
   async shell(size: TerminalSize, options: WaitOptions = {}): Promise<HostShell> {
-    const waits = { signal: options.signal, timeoutMs: DEFAULT_EXEC_TIMEOUT_MS };
+    const waits = { signal: options.signal, timeoutMs: limitMs.script };
     const here = this.#withChannel(toOpenShell(size), waits, async (link, running) => ({
       ...this.#kept(link, running, LOGIN_SHELL),
       resize: running.resize,
@@ -240,13 +254,17 @@ export class HostConnection {
     waits: { signal: AbortSignal | undefined; timeoutMs: number },
     use: (link: Link, running: R) => Promise<T>,
   ): Promise<T> {
-    const timeout = AbortSignal.timeout(waits.timeoutMs);
-    const signal = waits.signal === undefined ? timeout : AbortSignal.any([timeout, waits.signal]);
-    const release = await this.#orGiveUp(this.#commands.enter(signal), signal);
+    const late = new AbortController();
+    const patience = new Patience(waits.timeoutMs, () => late.abort(new DOMException('no channel', 'TimeoutError')));
+    const signal = waits.signal === undefined ? late.signal : AbortSignal.any([late.signal, waits.signal]);
+    let release = (): void => {};
     try {
+      release = await this.#orGiveUp(this.#commands.enter(signal), signal);
       const { link, running } = await this.#started(opening, { signal, timeoutMs: waits.timeoutMs });
+      patience.stop();
       return await use(link, running);
     } finally {
+      patience.stop();
       release();
     }
   }
@@ -293,7 +311,7 @@ export class HostConnection {
   /** The running attempt to connect, or a new one. All callers share it. */
   async #attempt(): Promise<Link> {
     if (this.#link !== null) return this.#link;
-    if (this.#shared.ended.aborted) throw this.#givenUp(this.#shared.ended);
+    if (this.#shared.ended.aborted) throw givenUp(this.label, this.#shared.ended);
     this.#connecting ??= this.#connectOnce().finally(() => (this.#connecting = null));
     return await this.#connecting;
   }
@@ -359,38 +377,8 @@ export class HostConnection {
     });
   }
 
-  /** Waits for `promise` until `signal` aborts. Then calls `abandon`. */
-  async #orGiveUp<T>(promise: Promise<T>, signal: AbortSignal | undefined, abandon = (): void => {}): Promise<T> {
-    if (signal === undefined) return await promise;
-    let onAbort = (): void => {};
-    const givenUp = new Promise<never>((_resolve, reject) => {
-      onAbort = () => {
-        abandon();
-        reject(this.#givenUp(signal));
-      };
-      if (signal.aborted) onAbort();
-      else signal.addEventListener('abort', onAbort, { once: true });
-    });
-    promise.catch(() => {});
-    try {
-      return await Promise.race([givenUp, promise]);
-    } finally {
-      signal.removeEventListener('abort', onAbort);
-    }
-  }
-
-  #givenUp(signal: AbortSignal): SshError {
-    const timedOut = (signal.reason as Error | undefined)?.name === 'TimeoutError';
-    return new SshError({
-      kind: timedOut ? 'timeout' : 'aborted',
-      host: this.label,
-      problem: timedOut
-        ? 'the timeout expired before the command could be sent'
-        : 'it was cancelled before anything was sent',
-      nextStep: timedOut
-        ? 'Nothing was run. Check that the host is up and not overloaded; then try again.'
-        : 'Nothing was run.',
-    });
+  #orGiveUp<T>(promise: Promise<T>, signal: AbortSignal | undefined, abandon?: () => void): Promise<T> {
+    return orGiveUp(promise, { host: this.label, signal, abandon });
   }
 
   #setState(state: HostConnectionState): void {

@@ -46,7 +46,7 @@ esac
 
 /** Asks the host and changes nothing. Throws SshError. */
 export async function findRights(connection: Executor, signal?: AbortSignal): Promise<Rights> {
-  const { stdout } = await connection.exec(scriptFromStdin, { stdin: rightsScript, timeoutMs: 60_000, signal });
+  const { stdout } = await connection.exec(scriptFromStdin, { stdin: rightsScript, signal });
   const [kind = '', ...rest] = (stdout.trim().split('\n').at(-1) ?? '').split(' ');
   if (kind === 'root') return { kind };
   if (kind === 'sudo' || kind === 'password') return { kind, needsTerminal: rest[0] === 'terminal' };
@@ -62,7 +62,7 @@ export async function tryPassword(
   elevation: Extract<Elevation, { kind: 'sudo' }>,
 ): Promise<SudoAnswer> {
   const command = sh`LC_ALL=C; export LC_ALL; ${fragment(sudoCommand(sh`true`, elevation))}`;
-  const options = { stdin: `${elevation.password}\n`, timeoutMs: 60_000, expectedExitCodes: [0, 1] };
+  const options = { stdin: `${elevation.password}\n`, expectedExitCodes: [0, 1] };
   const { exitCode, stderr } = await connection.exec(command, options);
   if (exitCode === 0) return 'taken';
   // sudo only says that a login is not in sudoers after the right password.
@@ -112,7 +112,8 @@ export function elevated(connection: Executor, elevation: Elevation): Executor {
     label: connection.label,
     exec: async (command: ShellCommand, options?: ExecOptions): Promise<ExecResult> => {
       const as = elevatedCommand(command, elevation);
-      return connection.exec(as.command, { ...options, stdin: withPrelude(as.prelude, options?.stdin) });
+      const onArrived = (bytes: number) => options?.onArrived?.(Math.max(0, bytes - Buffer.byteLength(as.prelude)));
+      return connection.exec(as.command, { ...options, onArrived, stdin: withPrelude(as.prelude, options?.stdin) });
     },
   };
 }

@@ -20,6 +20,8 @@ export interface HostChannel {
   exited: Promise<ChannelExit>;
   /** Closes the channel. The command sees the end of its stdin. */
   close: () => void;
+  /** See `cpuMeasure`. */
+  measureCpu?: () => Promise<number | null>;
 }
 
 /** The login's shell in a terminal. */

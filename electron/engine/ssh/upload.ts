@@ -11,7 +11,14 @@ import { pipeline } from 'node:stream/promises';
 import { setFlagsFromString } from 'node:v8';
 import { type ShellCommand, ShellFragment, sh } from './basics/shell-command.ts';
 import { SshError } from './basics/ssh-error.ts';
-import { type BlockSource, CODECS, type Codec, compressedBlocks, forgetBlocks } from './compressed-blocks.ts';
+import {
+  BlockOffsets,
+  type BlockSource,
+  CODECS,
+  type Codec,
+  compressedBlocks,
+  forgetBlocks,
+} from './compressed-blocks.ts';
 import type { Executor } from './elevation.ts';
 
 export interface UploadRequest {
@@ -36,8 +43,6 @@ export interface UploadRequest {
   sha256?: string | undefined;
   /** Reports how many bytes the host has. Begins with those of an interrupted upload. */
   onProgress?: ((progress: { sentBytes: number; totalBytes: number }) => void) | undefined;
-  /** Maximum time without progress. Default: 60,000. */
-  idleTimeoutMs?: number | undefined;
   signal?: AbortSignal | undefined;
 }
 
@@ -148,7 +153,7 @@ elif [ -n ${also} ] && [ -r ${also} ] && [ "$(wc -c < ${also})" -eq ${file.total
 else echo 0; fi
 for codec in ${CODECS}; do ! command -v $codec > /dev/null || echo $codec; done`;
   const { stdout } = await withDiskFull(connection, request, () =>
-    connection.exec(command, { signal: request.signal, timeoutMs: request.idleTimeoutMs ?? 60_000 }),
+    connection.exec(command, { signal: request.signal, shownAs: `upload ${path}` }),
   );
   const [answer = '', ...programs] = stdout.trim().split('\n');
   const codec = CODECS.find((each) => programs.includes(each)) ?? null;
@@ -168,17 +173,21 @@ async function send(
   const onSent = (sentBytes: number) => request.onProgress?.({ sentBytes, totalBytes });
   onSent(fromByte);
   if (totalBytes - fromByte > LARGE_BYTES) spareFullCollections();
-  const chunks = codec === null ? plainChunks(file, fromByte, onSent) : compressedBlocks(file, codec, fromByte, onSent);
+  const offsets = new BlockOffsets(fromByte);
+  const chunks =
+    codec === null ? file.read(fromByte, totalBytes) : compressedBlocks(file, codec, fromByte, offsets.add);
   const stdin = Readable.from(chunks, { objectMode: false });
   const { exitCode, stdout } = await withDiskFull(connection, request, () =>
     connection.exec(receiveCommand(request, { file, codec, fromByte }), {
       stdin,
       expectedExitCodes: [PLACED, WRONG_DIGEST],
-      idleTimeoutMs: request.idleTimeoutMs ?? 60_000,
+      onArrived: (bytes) => onSent(offsets.fileByteAt(bytes)),
+      shownAs: `upload ${request.remotePath}`,
       signal: request.signal,
     }),
   );
-  if (exitCode !== PLACED) forgetBlocks(file.sha256);
+  if (exitCode === PLACED) onSent(totalBytes);
+  else forgetBlocks(file.sha256);
   return exitCode === PLACED ? stdout.trim() : null;
 }
 
@@ -189,19 +198,6 @@ async function send(
 function spareFullCollections(): void {
   const isNode24 = /^13\..*-node\./.test(process.versions.v8);
   if (isNode24) setFlagsFromString('--external-memory-accounted-in-global-limit');
-}
-
-async function* plainChunks(
-  file: BlockSource,
-  fromByte: number,
-  onSent: (endByte: number) => void,
-): AsyncGenerator<Uint8Array> {
-  let sentBytes = fromByte;
-  for await (const chunk of file.read(fromByte, file.totalBytes) as AsyncIterable<Uint8Array>) {
-    yield chunk;
-    sentBytes += chunk.length;
-    onSent(sentBytes);
-  }
 }
 
 /**

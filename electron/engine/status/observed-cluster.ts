@@ -109,6 +109,8 @@ export interface HostConnection extends Labelled {
   readonly name: string;
   /** true: the agent on this host is connected. */
   readonly agentConnected: boolean;
+  /** It has let this console in, and its agent is starting or has sent no sample yet. */
+  readonly isAgentStarting?: boolean;
   /** Why the agent is not connected, if known. */
   readonly failure?: Failure | null;
   /** The nodes that the agent finds there. null or missing: unknown. */

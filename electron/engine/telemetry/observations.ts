@@ -1,4 +1,5 @@
 /** The last observation of each host and node, and a way to wait for a certain one. */
+import { Patience } from '../../../cluster-node/basics/patience.ts';
 import { cpuReasons } from '../../../cluster-node/judgement/host-troubles.ts';
 import type { NodeGlance, NodeSample, ServiceState } from '../../../cluster-node/contract/sample.ts';
 import type { ReceivedSample } from '../agents/agent-session.ts';
@@ -11,8 +12,13 @@ import { type SlowSyncs, slowSyncIn, slowSyncsOf } from './slow-syncs.ts';
 
 export interface Wait {
   readonly clusterId: string;
+  /** Counted from the last progress. */
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
+  /** Asked after each observation. */
+  readonly hasProgressed?: () => boolean;
+  /** See `Signs`. */
+  readonly isSlow?: () => boolean;
 }
 
 /** A busy host may list its nodes later than it reports itself. */
@@ -87,7 +93,8 @@ export class Observations {
     const answeredPid = this.#nodes.get(nodeId)?.answeredPid ?? null;
     this.#counters.delete(nodeId);
     this.#answeredAtUnixMs.set(nodeId, atUnixMs);
-    this.#nodes.set(nodeId, { service, sample: null, answeredPid, observedAtUnixMs: atUnixMs, writesPerSecond: null });
+    const seen = { service: { ...service, work: null }, sample: null, observedAtUnixMs: atUnixMs };
+    this.#nodes.set(nodeId, { ...seen, answeredPid, writesPerSecond: null });
   }
 
   #rates(
@@ -155,7 +162,7 @@ export class Observations {
       const ended = new AbortController();
       const stop = () => {
         ended.abort();
-        clearTimeout(timer);
+        patience.stop();
         this.#waiting.delete(wake);
         at.signal.removeEventListener('abort', abort);
       };
@@ -165,15 +172,16 @@ export class Observations {
       };
       const wake = () => {
         const found = probe();
-        if (found === null) return;
+        if (found === null) return void (at.hasProgressed?.() && patience.progress());
         stop();
         resolve(found);
       };
       this.#waiting.add(wake);
-      const timer = setTimeout(() => {
+      const onLate = () => {
         stop();
         resolve(null);
-      }, at.timeoutMs);
+      };
+      const patience = new Patience(at.timeoutMs, onLate, at);
       at.signal.addEventListener('abort', abort);
       this.#onWait(at.clusterId, ended.signal);
     });

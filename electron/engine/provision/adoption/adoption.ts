@@ -28,8 +28,6 @@ import {
 } from './found-cluster.ts';
 import { type FoundOnHost, findOnHost } from './found-on-host.ts';
 
-const LOOK_WITHIN_MS = 60_000;
-
 interface Looked extends Pick<NewestRecord, 'rivals'> {
   readonly view: Adoption;
   readonly record: ClusterRecord;
@@ -148,7 +146,7 @@ async function look(parts: ClusterContext, request: AdoptionRequest, options: { 
 }
 
 async function findOn(parts: ClusterContext, hosts: readonly StoredHost[], { withKeys }: { withKeys: boolean }) {
-  const signal = AbortSignal.timeout(LOOK_WITHIN_MS);
+  const signal = new AbortController().signal;
   const found: FoundOnHost[] = [];
   const unreached: { host: StoredHost; error: unknown }[] = [];
   const ends = await Promise.allSettled(hosts.map((host) => findOnHost(parts, host, { withKeys, signal })));

@@ -44,7 +44,6 @@ export const findClusters: ReadingScript<
 > = {
   name: 'findClusters',
   effect: 'reads',
-  limits: { timeoutMs: 60_000 },
   shell: ({ place, withKeys }) => findScript(place, withKeys),
   read: parseFound,
 };

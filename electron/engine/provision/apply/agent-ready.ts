@@ -1,9 +1,10 @@
 /** Waits until a host's agent answers. */
+import { Patience } from '../../../../cluster-node/basics/patience.ts';
 import type { AgentState } from '../../agents/agent-session.ts';
 import type { Agents } from '../../agents/agents.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
+import { limitMs } from '../../failures/limits.ts';
 
-const READY_WITHIN_MS = 20_000;
 /** The session reconnects automatically. After this many failures, waiting does not help. */
 const HOPELESS_AFTER_LOSSES = 3;
 
@@ -24,7 +25,10 @@ export async function agentReady(
     onNodeEvents: () => undefined,
     onState: (hostId, state) => hostId === host.hostId && see(state),
   });
-  const timer = setTimeout(() => reject(notReady(host.name, agents.stateOf(host.hostId))), READY_WITHIN_MS);
+  // An attempt that is under way ends by itself if the host is dead.
+  const isSlow = () => agents.stateOf(host.hostId)?.kind === 'connecting';
+  const onLate = () => reject(notReady(host.name, agents.stateOf(host.hostId)));
+  const patience = new Patience(limitMs.start, onLate, { isSlow });
   const onAbort = () => reject(signal.reason);
   signal.addEventListener('abort', onAbort);
   if (signal.aborted) onAbort();
@@ -33,7 +37,7 @@ export async function agentReady(
     await promise;
   } finally {
     stop();
-    clearTimeout(timer);
+    patience.stop();
     signal.removeEventListener('abort', onAbort);
   }
 }

@@ -75,7 +75,7 @@ export interface CaptureInput {
 export const captureHost: ReadingScript<CaptureInput, string[]> = {
   name: 'capture',
   effect: 'reads',
-  limits: { timeoutMs: 60_000, maxOutputBytes: 32 << 20 },
+  limits: { maxOutputBytes: 32 << 20 },
   shell: ({ whole, folders }) => captureScript([...(whole === null ? [] : [ownPlaces(whole)]), ...inFolders(folders)]),
   read: (stdout) => {
     const lines = stdout.trimEnd().split('\n');

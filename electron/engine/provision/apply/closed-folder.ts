@@ -15,7 +15,6 @@ export interface Closed {
 export const closedFolder: ReadingScript<string, Closed | null> = {
   name: 'closedFolder',
   effect: 'reads',
-  limits: { timeoutMs: 60_000 },
   shell: closedFolderLines,
   read: parseClosed,
 };

@@ -51,7 +51,6 @@ export interface Observation {
 export const observeHost: ReadingScript<ObserveRequest & { host: string; login: string }, Observation> = {
   name: 'observe',
   effect: 'reads',
-  limits: { timeoutMs: 60_000 },
   shell: observeScript,
   read: (stdout, { disks = {}, host, login }) => ({
     observed: parse(stdout, { host, login }),

@@ -7,21 +7,23 @@ import { randomBytes } from 'node:crypto';
 import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
 import { wayToRenew } from '../../../contract/certificates.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
+import type { Followed } from '../../changes/follow.ts';
 import type { ServicePort } from '../../changes/node-port.ts';
+import { followWork, sayWork, type Watched } from '../../changes/work-watch.ts';
 import { EtcdCallError } from '../../etcd/call-error.ts';
-import { EtcdClient } from '../../etcd/client.ts';
+import { DEFAULT_TIMEOUTS, EtcdClient } from '../../etcd/client.ts';
 import { FailureError } from '../../failures/failure.ts';
+import { limitMs } from '../../failures/limits.ts';
 import type { KeptWay } from '../../hosts/client-ways.ts';
-import type { StepResult } from '../../operations/operations.ts';
+import { type StepReport, type StepResult } from '../../operations/operations.ts';
 import { advice, asNextStep, joined } from '../../status/advice.ts';
 import type { ClusterStatus } from '../../status/cluster-status.ts';
-import type { MemberStatus } from '../../status/member-status.ts';
+import { isSilent, type MemberStatus } from '../../status/member-status.ts';
 import { nextStepsOr } from '../../status/next-steps.ts';
 import type { StoredMember } from '../../store/records.ts';
+import type { Wait } from '../../telemetry/observations.ts';
 import { notServing } from './not-serving.ts';
 
-const QUORUM_WITHIN_MS = 30_000;
-const VERIFIED_WITHIN_MS = 20_000;
 const RETRY_MS = 100;
 const KEY_PREFIX = 'synod/verify/';
 
@@ -31,17 +33,24 @@ const KEY_PREFIX = 'synod/verify/';
  */
 export async function waitForQuorum(
   port: Pick<ServicePort, 'observations' | 'status'>,
-  wanted: { clusterId: string; including?: Pick<StoredMember, 'memberSlot'> },
+  wanted: { clusterId: string; including?: Pick<StoredMember, 'memberSlot'>; report?: StepReport },
   signal: AbortSignal,
 ): Promise<StepResult> {
-  const { clusterId, including } = wanted;
-  const leader = await port.observations.waitFor(() => agreedLeader(port.status(clusterId), including), {
-    clusterId,
-    timeoutMs: QUORUM_WITHIN_MS,
-    signal,
-  });
+  const { clusterId, including, report } = wanted;
+  const wait = { clusterId, report, timeoutMs: limitMs.agreement, signal };
+  const leader = await followWork(port, wait, (status) => agreedLeader(status, including));
   if (leader) return { state: 'succeeded', detail: `${leader.name} leads` };
   throw noQuorum(port.status(clusterId));
+}
+
+/** For a test write that needs every node: one may load longer than the quorum does. */
+export async function awaitStarts(port: Followed, wait: Omit<Wait, 'timeoutMs'> & Watched): Promise<void> {
+  await followWork(port, { ...wait, timeoutMs: limitMs.start }, ({ members }) => !members.some(isStarting) || null);
+}
+
+function isStarting(member: MemberStatus): boolean {
+  if (member.sample !== null || member.service?.state !== 'running' || member.pausedBy !== null) return false;
+  return sayWork(member) !== null || !isSilent(member);
 }
 
 function agreedLeader(
@@ -55,21 +64,28 @@ function agreedLeader(
 
 function noQuorum(status: ClusterStatus): FailureError {
   const { members, hosts, cluster } = status;
-  const words = members.map(({ name, sample, service }) => {
+  const words = members.map((member) => {
+    const { name, sample, service } = member;
+    if (!sample && sayWork(member) !== null) return `${name} ${sayWork(member)}`;
     if (!sample) return `${name} does not answer${service?.reason ? ` (${service.reason})` : ''}`;
     const leader = members.find((other) => other.memberSlot === sample.believedLeader)?.name ?? 'no leader';
     const reached = sample.peers.filter((peer) => peer.connected).length;
     return `${name} follows ${leader} and reaches ${reached} of ${members.length - 1} peers`;
   });
   const names = members.map(({ hostId }) => hosts.get(hostId)?.name ?? hostId);
-  const otherwise = advice(
-    "Check that the hosts reach each other on the peer port, which a firewall may block, and read the nodes' logs.",
-    { kind: 'checkHosts', hosts: names },
-    { kind: 'showLog', cluster: cluster.name },
-  );
+  const answers = (slot: number) => members.some(({ memberSlot, sample }) => memberSlot === slot && sample !== null);
+  const isCut = members.some(({ sample }) => sample?.peers.some((peer) => !peer.connected && answers(peer.memberSlot)));
+  const showLog = { kind: 'showLog', cluster: cluster.name } as const;
+  const otherwise = isCut
+    ? advice(
+        "Check that the hosts reach each other on the peer port, which a firewall may block, and read the nodes' logs.",
+        { kind: 'checkHosts', hosts: names },
+        showLog,
+      )
+    : advice("Read the nodes' logs.", showLog);
   return new FailureError({
     kind: 'noQuorum',
-    message: `The nodes did not agree on a leader within ${formatDuration(QUORUM_WITHIN_MS)}: ${words.join('; ')}.`,
+    message: `The nodes did not agree on a leader, and none was seen to make progress for at least ${formatDuration(limitMs.agreement)}: ${words.join('; ')}.`,
     ...asNextStep(joined([...nextStepsOr(status, otherwise), 'Then run this again.'])),
   });
 }
@@ -88,10 +104,12 @@ export async function verifyServing(
 ): Promise<StepResult> {
   const clients = ways.map((way) => ({ member: way.member, client: new EtcdClient(way) }));
   const probe = { key: `${KEY_PREFIX}${randomBytes(6).toString('hex')}`, value: randomBytes(12).toString('hex') };
-  const trying = { deadline: performance.now() + VERIFIED_WITHIN_MS, signal, renew: wayToRenew(cluster.name, keys) };
+  const trying = { signal, renew: wayToRenew(cluster.name, keys) };
   const remove = (client: EtcdClient) => client.deleteRange({ key: Buffer.from(probe.key) });
   let isRemoved = false;
   const each = ways.length === 1 ? 'its node' : 'each node';
+  const close = () => clients.forEach(({ client }) => client.close());
+  signal.addEventListener('abort', close);
   try {
     const first = clients[0];
     if (!first) throw new Error('a cluster has members');
@@ -113,8 +131,11 @@ export async function verifyServing(
     const how = refusal === null ? 'written once' : 'the quota or an alarm refuses puts; deleted once';
     return { state: 'succeeded', detail: `${how}, read on ${each}${sayRelayed(ways)}` };
   } finally {
-    if (!isRemoved) await Promise.any(clients.map(({ client }) => remove(client))).catch(() => undefined);
-    for (const { client } of clients) client.close();
+    signal.removeEventListener('abort', close);
+    close();
+    const tidying = isRemoved ? [] : ways.map((way) => new EtcdClient(way, { ...DEFAULT_TIMEOUTS, isPatient: false }));
+    await Promise.any(tidying.map(remove)).catch(() => undefined);
+    for (const client of tidying) client.close();
   }
 }
 
@@ -138,15 +159,17 @@ async function put(client: EtcdClient, probe: { key: string; value: string }): P
 
 /** Repeats the call until it succeeds or the time is up. All three changes may be repeated. */
 async function persist<T>(
-  at: { member: StoredMember; deadline: number; signal: AbortSignal; renew: Remedy },
+  at: { member: StoredMember; signal: AbortSignal; renew: Remedy },
   attempt: () => Promise<T>,
 ): Promise<T> {
+  const deadline = performance.now() + limitMs.start;
   for (;;) {
     at.signal.throwIfAborted();
     try {
       return await attempt();
     } catch (error) {
-      if (performance.now() > at.deadline) throw notServing(at.member, error, at.renew);
+      at.signal.throwIfAborted();
+      if (performance.now() > deadline) throw notServing(at.member, error, at.renew);
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
     }
   }

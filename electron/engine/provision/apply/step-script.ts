@@ -6,6 +6,7 @@
  */
 import { BACKUP_FOLDER } from '../../../../cluster-node/contract/backups.ts';
 import { type NodePlace, type PlaceName, SET_ASIDE_PREFIX } from '../../../../cluster-node/contract/host-layout.ts';
+import { limitMs } from '../../failures/limits.ts';
 import type { Script } from '../../port/script.ts';
 import { shellQuote } from '../../ssh/basics/shell-command.ts';
 import type { HostStep } from '../plan/host-plan.ts';
@@ -43,7 +44,7 @@ export interface StepsInput extends ScriptPlace {
 export const applySteps: Script<StepsInput> = {
   name: 'applySteps',
   effect: 'changes',
-  limits: { timeoutMs: 120_000 },
+  limits: { patienceMs: limitMs.queuedScript },
   shell: ({ steps, ...at }) => stepScript(steps, at),
   read: (stdout, { steps }) => {
     if (stepsDone(stdout) < steps.length) throw new Error(`the host did ${stepsDone(stdout)} of ${steps.length} steps`);

@@ -23,7 +23,6 @@ export interface Probed {
 export const probeDisks: Script<ProbeRequest, Probed> = {
   name: 'probeDisks',
   effect: 'changes',
-  limits: { timeoutMs: 60_000 },
   shell: probeScript,
   read: parseProbed,
 };

@@ -2,6 +2,7 @@
 import type { MembersChange } from '../../../contract/members.ts';
 import { follow, isHeardSince } from '../../changes/follow.ts';
 import { FailureError } from '../../failures/failure.ts';
+import { limitMs } from '../../failures/limits.ts';
 import type { Advice } from '../../status/advice.ts';
 import type { ClusterStatus } from '../../status/cluster-status.ts';
 import { orderInTheWay } from '../../status/unfinished-order.ts';
@@ -26,9 +27,6 @@ export interface MembersFacts extends Situation {
   readonly missingKey: FailureError | null;
 }
 
-/** How long to wait for nodes without any sample, for example right after the engine has started. */
-const HEARD_WITHIN_MS = 5000;
-
 /** Throws FailureError `notFound`. */
 export async function observeMembers(parts: ClusterContext, order: MembersOrder): Promise<MembersFacts> {
   const { hosts, nodes, store } = parts;
@@ -39,7 +37,7 @@ export async function observeMembers(parts: ClusterContext, order: MembersOrder)
   const coming = 'hostId' in change ? change : null;
   const unfit = coming ? await unfitFor(parts, cluster, coming) : [];
   const missingKey = await missingKeyOf(parts, cluster);
-  const wait = { clusterId, timeoutMs: HEARD_WITHIN_MS, signal: new AbortController().signal };
+  const wait = { clusterId, timeoutMs: limitMs.reports, signal: new AbortController().signal };
   const { nowUnixMs } = nodes.status(clusterId);
   await follow(nodes, wait, (now) => isHeardSince(now, nowUnixMs) || null);
   const status = nodes.status(clusterId);

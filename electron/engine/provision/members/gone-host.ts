@@ -21,8 +21,6 @@ export interface GoneHostParts {
   readonly forgetCluster: (clusterId: string) => Promise<void>;
 }
 
-const ANSWERS_WITHIN_MS = 15_000;
-
 /** Throws FailureError `notConfirmed`, `hostInUse`, `hostAnswers`. */
 export async function forgetNodesOn(
   parts: GoneHostParts,
@@ -58,7 +56,7 @@ async function refuseWhereItAnswers(
   { hostId, name }: StoredHost,
   members: readonly StoredMember[],
 ): Promise<void> {
-  const hasAnswered = await hosts.gather(hostId, AbortSignal.timeout(ANSWERS_WITHIN_MS)).then(
+  const hasAnswered = await hosts.gather(hostId, new AbortController().signal).then(
     () => true,
     () => false,
   );

@@ -83,7 +83,7 @@ export function joining(facts: MembersFacts): Joining {
         await apply().start();
         await apply().verify();
         const wanted = { clusterId, nodeId: node().nodeId, head: headNow(nodes.status(clusterId)), signal: run.signal };
-        await run.step(catchUp, () => requireCatchUp(nodes, wanted, 'was started'));
+        await run.step(catchUp, (report) => requireCatchUp(nodes, { ...wanted, report }, 'was started'));
       },
     },
     promote: {

@@ -3,6 +3,7 @@ import { changesSince, consentOutdated, presentFacts } from '../../changes/conse
 import { follow } from '../../changes/follow.ts';
 import { heirOf, runFailover } from '../../actions/hand-over.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
+import { limitMs } from '../../failures/limits.ts';
 import { wayToForget } from '../../hosts/host-in-use.ts';
 import { type Advice, advice, asNextStep, failureAsAdvice, joined, nextStepOf, textOf } from '../../status/advice.ts';
 import type { ClusterStatus } from '../../status/cluster-status.ts';
@@ -17,7 +18,6 @@ import { memberIn, reconfigure } from './reconfigure.ts';
 import { clusterNow, handedOn, putMember } from './work.ts';
 
 const HAND_OVERS = 10;
-const SETTLED_WITHIN_MS = 5000;
 const REMOVE = { ...WHOLE, step: 'Remove from the cluster' };
 
 interface Cleaning {
@@ -118,7 +118,7 @@ async function checkConsent({ parts, run, consent }: ClusterWork, member: Stored
     // The members were compared at the start. Since then, only this operation has changed them.
     return changesSince({ ...consent, members: facts.members }, facts, now);
   };
-  const wait = { clusterId, timeoutMs: SETTLED_WITHIN_MS, signal: run.signal };
+  const wait = { clusterId, timeoutMs: limitMs.reports, signal: run.signal };
   if (await follow(parts.nodes, wait, (now) => changesIn(now).length === 0 || null)) return;
   const status = parts.nodes.status(clusterId);
   throw consentOutdated(status, changesIn(status), `${member.name} was not removed.`);
@@ -137,7 +137,7 @@ async function refuseNewRival({ parts, cluster, run }: ClusterWork, member: Stor
 /** Hands over again if the node has become leader again meanwhile. */
 export async function handOver({ parts, run, cluster }: ClusterWork, member: StoredMember): Promise<void> {
   const { clusterId } = cluster;
-  const wait = { clusterId, timeoutMs: SETTLED_WITHIN_MS, signal: run.signal };
+  const wait = { clusterId, timeoutMs: limitMs.reports, signal: run.signal };
   for (let tries = 1; parts.nodes.status(clusterId).leader?.memberSlot === member.memberSlot; tries++) {
     const before = parts.nodes.status(clusterId);
     // A node that has just become a voter may not have reported that yet.

@@ -4,8 +4,9 @@
  */
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import type { HostPlan } from '../../../contract/plan.ts';
-import { follow } from '../../changes/follow.ts';
 import type { ClusterKeys } from '../../certificates/cluster-keys.ts';
+import { followWork } from '../../changes/work-watch.ts';
+import { limitMs } from '../../failures/limits.ts';
 import type { StoredCluster, StoredMember } from '../../store/records.ts';
 import type { FleetStore } from '../../store/store.ts';
 import { failureOf } from '../../failures/failure.ts';
@@ -16,8 +17,6 @@ import { clean, leave } from './leave.ts';
 import { asOnHost, finishMove, undoMove, wishOf } from './move-folders.ts';
 import { sayFolder } from './consequences.ts';
 import { putMember } from './work.ts';
-
-const WORKS_WITHIN_MS = 20_000;
 
 /** The previous engine may have been killed while it was provisioning. Marks these clusters, so that they can be resumed. */
 export function markInterrupted(store: FleetStore): void {
@@ -113,10 +112,10 @@ export const removeLeftovers = onAllHosts('touchesData', {
   applies: shouldServe,
   async run(work) {
     const { parts, cluster, run } = work;
-    const wait = { clusterId: cluster.clusterId, timeoutMs: WORKS_WITHIN_MS, signal: run.signal };
+    const wait = { clusterId: cluster.clusterId, timeoutMs: limitMs.start, signal: run.signal };
     // The old copy stays until the node has shown that it works with the new one. The others may be a quorum earlier.
     for (const member of startedMembers(work).filter(({ moving }) => moving?.isCopied)) {
-      const works = await follow(parts.nodes, wait, ({ working }) => working.includes(member.memberSlot) || null);
+      const works = await followWork(parts.nodes, wait, ({ working }) => working.includes(member.memberSlot) || null);
       if (works) await finishMove(work, member);
     }
     for (const member of abandonedIn(parts.store, cluster.clusterId)) {

@@ -7,6 +7,7 @@
  * So if `OLD` has a superblock, an `OLD.moved` next to it is left from an earlier move and lacks the latest votes.
  * Once the node's configuration names the new folder, that one has the latest votes, whatever any record says.
  */
+import { limitMs } from '../../failures/limits.ts';
 import { diskFunction } from '../../hosts/disk.ts';
 import { noOutput, type ReadingScript, type Script } from '../../port/script.ts';
 import { shellQuote } from '../../ssh/basics/shell-command.ts';
@@ -28,15 +29,14 @@ export interface MoveFolders {
 /** `isChosen`: the folder that is given up was chosen by the operator, so its empty parents go too. */
 export type MoveAction = { readonly kind: 'copy' } | { readonly kind: 'undo' | 'delete'; readonly isChosen: boolean };
 
-export const COPY_LIMITS = { timeoutMs: 6 * 3_600_000 };
-const limits = { timeoutMs: 60_000 };
+/** The sync of the whole copy uses no CPU, and giving up would leave the node down. */
+export const COPY_LIMITS = { patienceMs: 6 * 3_600_000 };
 const lastLine = (stdout: string) => stdout.trim().split('\n').at(-1) ?? '';
 
 /** Takes the path of the node's configuration. Returns "" if it has none. */
 export const configuredDataDir: ReadingScript<string, string> = {
   name: 'configuredDataDir',
   effect: 'reads',
-  limits,
   shell: configuredScript,
   read: (stdout) => stdout.trim(),
 };
@@ -45,7 +45,6 @@ export const configuredDataDir: ReadingScript<string, string> = {
 export const checkRoom: ReadingScript<MoveFolders, string> = {
   name: 'checkRoom',
   effect: 'reads',
-  limits,
   shell: roomScript,
   read: lastLine,
 };
@@ -54,7 +53,6 @@ export const checkRoom: ReadingScript<MoveFolders, string> = {
 export const moveFolder: Script<{ folders: MoveFolders; action: MoveAction; fence: LockFence }, string> = {
   name: 'moveFolder',
   effect: 'changes',
-  limits,
   shell: ({ folders, action, fence }) => `${fenceLines(fence)}\n${scriptOf(action, folders)}`,
   read: lastLine,
 };
@@ -62,7 +60,7 @@ export const moveFolder: Script<{ folders: MoveFolders; action: MoveAction; fenc
 export const removeEmptyFolders: Script<readonly string[]> = {
   name: 'removeEmptyFolders',
   effect: 'changes',
-  limits: { timeoutMs: 10_000 },
+  limits: { patienceMs: limitMs.doubtfulDisk },
   shell: (paths) => `rmdir -- ${paths.map(shellQuote).join(' ')} 2>/dev/null || true\n`,
   read: noOutput,
 };

@@ -10,6 +10,7 @@ import { consentOf } from '../../changes/consent.ts';
 import { headNow } from '../../changes/follow.ts';
 import { checkStop } from '../../changes/stop-voter.ts';
 import { FailureError } from '../../failures/failure.ts';
+import { limitMs } from '../../failures/limits.ts';
 import { advice, asNextStep, joined, seeLog } from '../../status/advice.ts';
 import { type ClusterStatus, isServing } from '../../status/cluster-status.ts';
 import { nextStepsOf } from '../../status/next-steps.ts';
@@ -24,8 +25,6 @@ import { checkServing, handedOn, putMember, type Sequence } from './work.ts';
 
 const STOP = 'Stop node';
 const CATCH_UP = 'Catch up';
-/** A cluster without a quorum may get one by the move, for example if the node's disk was full. */
-const QUORUM_WITHIN_MS = 10_000;
 
 export function moving(facts: MembersFacts): Sequence {
   const { member, host } = presentIn(facts);
@@ -170,12 +169,13 @@ async function startOnCopy(work: ClusterWork, member: StoredMember, { wasDown }:
   const head = headNow(nodes.status(clusterId));
   await apply.start();
   await apply.verify();
-  await run.step(stepName(wish.host, CATCH_UP), async () => {
-    const untilUnixMs = nodes.clock() + QUORUM_WITHIN_MS;
+  await run.step(stepName(wish.host, CATCH_UP), async (report) => {
+    // A cluster without a quorum may get one by the move, for example if the node's disk was full.
+    const untilUnixMs = nodes.clock() + limitMs.election;
     let lacksQuorum = false;
     const isPointless = (now: ClusterStatus) =>
       (lacksQuorum = wasDown && nodes.clock() >= untilUnixMs && isServing(now) === false);
-    const wanted = { clusterId, nodeId, head, signal: run.signal, isPointless };
+    const wanted = { clusterId, nodeId, head, signal: run.signal, report, isPointless };
     const result = await requireCatchUp(nodes, wanted, 'runs on the new folder');
     if (lacksQuorum) throw withoutQuorum(nodes.status(clusterId), member);
     return result;

@@ -6,7 +6,9 @@ import type { Configuration, ConfigurationChange } from '../../../../cluster-nod
 import { follow } from '../../changes/follow.ts';
 import type { NodePort } from '../../changes/node-port.ts';
 import { AgentError } from '../../agents/agent-error.ts';
+import { followWork, WorkWatch } from '../../changes/work-watch.ts';
 import { FailureError } from '../../failures/failure.ts';
+import { limitMs } from '../../failures/limits.ts';
 import { asNextStep, joined } from '../../status/advice.ts';
 import type { ClusterStatus } from '../../status/cluster-status.ts';
 import type { MemberStatus } from '../../status/member-status.ts';
@@ -25,12 +27,6 @@ export interface Asked {
 }
 
 const ANSWER_WITHIN_MS = 4000;
-/**
- * The leader refuses unsafe changes, for example if a learner is behind or a voter is missing. Both may be temporary.
- */
-const IN_FORCE_WITHIN_MS = 30_000;
-const NEWS_WITHIN_MS = 1500;
-const SEEN_WITHIN_MS = 5000;
 
 /** The leader's current configuration. Throws FailureError `noLeader`. */
 export function configurationNow(port: NodePort, at: Asked): Promise<Configuration> {
@@ -52,7 +48,7 @@ export async function reconfigure(port: NodePort, at: Asked, step: Configuration
     const answer = await port.agents.call(hostId, 'reconfigure', asked);
     return step.isDone(answer.configuration) ? answer : { reason: answer.reason };
   });
-  const wait = { ...at, timeoutMs: SEEN_WITHIN_MS };
+  const wait = { ...at, timeoutMs: limitMs.reports };
   await follow(port, wait, (now) => (now.configId >= reached.configId ? now : null));
   return reached;
 }
@@ -63,22 +59,25 @@ export function memberIn({ members }: Configuration, nodeId: string) {
 
 type Heard = { readonly configuration: Configuration } | { readonly reason: string };
 
+/** The leader refuses a change while a learner is behind or a voter is missing. Both may be temporary. */
 async function insist(
   port: NodePort,
   at: Asked,
   failed: string,
   ask: (leader: MemberStatus) => Promise<Heard>,
 ): Promise<Configuration> {
-  const deadline = port.clock() + IN_FORCE_WITHIN_MS;
+  const watch = new WorkWatch(port.status(at.clusterId));
+  let deadline = port.clock() + limitMs.agreement;
   let reason: string | null = null;
-  for (let left = IN_FORCE_WITHIN_MS; left > 0; left = deadline - port.clock()) {
-    const leader = await follow(port, { ...at, timeoutMs: left }, leaderOf);
+  for (let left = limitMs.agreement; left > 0; left = deadline - port.clock()) {
+    const leader = await followWork(port, { ...at, timeoutMs: left }, leaderOf);
     if (leader === null) break;
     const heard = await asking(() => ask(leader));
     if ('configuration' in heard) return heard.configuration;
     reason = heard.reason;
     const askedAt = port.clock();
-    await follow(port, { ...at, timeoutMs: NEWS_WITHIN_MS }, (now) => (isNews(now, askedAt) ? now : null));
+    await follow(port, { ...at, timeoutMs: limitMs.nextSample }, (now) => (isNews(now, askedAt) ? now : null));
+    if (watch.hasProgressed(port.status(at.clusterId))) deadline = port.clock() + limitMs.agreement;
   }
   at.signal.throwIfAborted();
   const status = port.status(at.clusterId);

@@ -1,15 +1,13 @@
 /** What the steps of all changes of members share. */
 import type { Plan } from '../../changes/change.ts';
 import { follow } from '../../changes/follow.ts';
+import { limitMs } from '../../failures/limits.ts';
 import type { ClusterStatus } from '../../status/cluster-status.ts';
 import { counted } from '../../status/wording.ts';
 import { loggedOf, type StoredCluster, type StoredHost, type StoredMember } from '../../store/records.ts';
 import { verifyServing, waitForQuorum } from '../apply/serving.ts';
 import { QUORUM, WRITE_AND_READ } from '../rollout/phases.ts';
 import { type ClusterStep, type ClusterWork, type ProvisioningParts } from '../rollout/rollout.ts';
-
-/** How long to wait for the voters before reporting how many work. */
-const HEARD_WITHIN_MS = 5000;
 
 export type NamedHost = Pick<StoredHost, 'hostId' | 'name'>;
 
@@ -66,7 +64,7 @@ export function checkServing(including?: () => Pick<StoredMember, 'memberSlot'>)
     async run({ parts, cluster, run }) {
       const { clusterId } = cluster;
       const wanted = including === undefined ? { clusterId } : { clusterId, including: including() };
-      await run.step(QUORUM, () => waitForQuorum(parts.nodes, wanted, run.signal));
+      await run.step(QUORUM, (report) => waitForQuorum(parts.nodes, { ...wanted, report }, run.signal));
       await run.step(WRITE_AND_READ, async () => {
         const status = parts.nodes.status(clusterId);
         const members = parts.store
@@ -80,7 +78,7 @@ export function checkServing(including?: () => Pick<StoredMember, 'memberSlot'>)
 
 /** Waits for a while until all voters work, then reports how many more may fail. */
 export async function sayTolerance({ parts: { nodes }, cluster, run }: ClusterWork): Promise<string> {
-  const wait = { clusterId: cluster.clusterId, timeoutMs: HEARD_WITHIN_MS, signal: run.signal };
+  const wait = { clusterId: cluster.clusterId, timeoutMs: limitMs.reports, signal: run.signal };
   const isWhole = (now: ClusterStatus) => (now.working.length === now.voters.length ? now : null);
   const { voters, working, quorumSize } = (await follow(nodes, wait, isWhole)) ?? nodes.status(cluster.clusterId);
   const spare = Math.max(0, working.length - quorumSize);

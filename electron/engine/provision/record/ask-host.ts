@@ -17,7 +17,7 @@ import {
   renewScript,
   takeScript,
 } from './host-scripts.ts';
-import { type LockOwner, ownerIn } from './lock-file.ts';
+import { LOCK_SECONDS, type LockOwner, ownerIn } from './lock-file.ts';
 
 export interface MemberHost {
   readonly cluster: Pick<StoredCluster, 'clusterId' | 'name' | 'place'>;
@@ -54,7 +54,7 @@ export type RecordChange =
   | { readonly kind: 'write'; readonly text: string; readonly sequence: number }
   | { readonly kind: 'release'; readonly made: readonly string[] };
 
-const limits = { timeoutMs: 90_000 };
+const limits = { patienceMs: LOCK_SECONDS * 1000 };
 
 export const readRecord: ReadingScript<RecordPlace, HostAnswer> = {
   name: 'readRecord',

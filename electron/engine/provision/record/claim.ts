@@ -7,6 +7,7 @@ import type { CommandLog } from '../../audit/command-log.ts';
 import { consoleIdOf, holderOf, loginHere } from '../../audit/this-console.ts';
 import type { ClaimPlace, ClaimRequest, Lock } from '../../changes/change.ts';
 import { FailureError } from '../../failures/failure.ts';
+import { limitMs } from '../../failures/limits.ts';
 import type { OperationRun } from '../../operations/operations.ts';
 import { generationOf } from '../../store/records.ts';
 import type { ApplyContext } from '../apply/context.ts';
@@ -18,8 +19,6 @@ import { keepKnownRecord, knownRecord } from './known-records.ts';
 import { askedHostsOf, hostsOf, judgingOf, lookAtRecord, seenIn } from './look-at-record.ts';
 import { OperationLock } from './operation-lock.ts';
 
-/** Maximum time to write the record of a failed operation. */
-const FAILURE_WITHIN_MS = 10_000;
 /** A console that reaches only former members may go on writing records there. They must never count as the newer ones. */
 const RECORDS_PER_GENERATION = 1_000_000;
 const WHOLE = { hostId: null, host: null };
@@ -186,7 +185,7 @@ export class Claim implements Lock {
     const { log } = this.#parts;
     if (this.#state === 'free') return;
     try {
-      const signal = AbortSignal.timeout(FAILURE_WITHIN_MS);
+      const signal = AbortSignal.timeout(limitMs.parting);
       if (this.#state === 'recorded' && this.loss === null) await this.#write('failed', reason, signal);
     } catch (error) {
       log.warn({ err: error }, 'failure of the operation not recorded');

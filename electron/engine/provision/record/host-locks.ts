@@ -5,6 +5,7 @@
  */
 import type { Logger } from 'pino';
 import { FailureError, failureOf } from '../../failures/failure.ts';
+import { limitMs } from '../../failures/limits.ts';
 import { SshError } from '../../ssh/basics/ssh-error.ts';
 import type { FleetStore } from '../../store/store.ts';
 import type { HostAnswer, MemberHost, RecordChange } from './ask-host.ts';
@@ -38,9 +39,6 @@ export interface Taken {
   /** Host with the reason. */
   readonly unreached: readonly string[];
 }
-
-/** Maximum time to release the locks. The remaining ones expire. */
-const RELEASE_WITHIN_MS = 10_000;
 
 export class HostLocks {
   readonly #options: LocksOptions;
@@ -139,7 +137,7 @@ export class HostLocks {
     if (this.#renewing !== null) clearInterval(this.#renewing);
     // On hosts that the cluster has left, the lock was deleted with the other files.
     const left = [...this.held, ...this.#unsure.filter((one) => this.#isMember(one))];
-    const signal = AbortSignal.timeout(RELEASE_WITHIN_MS);
+    const signal = AbortSignal.timeout(limitMs.parting);
     await Promise.all(
       left.map(async ({ at, made }) => {
         try {

@@ -9,7 +9,6 @@ import { lockedByOther } from './judge.ts';
 import { judgingOf, lookAtRecord, seeRecords } from './look-at-record.ts';
 import { recordView } from './record-view.ts';
 
-const LOOK_WITHIN_MS = 60_000;
 const HELD_WITHIN_MS = 3000;
 
 /**
@@ -23,7 +22,7 @@ export async function refuseWhileHeld(parts: ClusterContext, cluster: StoredClus
 
 /** The record and the operation lock, for people. */
 export async function viewSharedRecord(parts: ClusterContext, cluster: StoredCluster): Promise<SharedRecord> {
-  const signal = AbortSignal.timeout(LOOK_WITHIN_MS);
+  const signal = new AbortController().signal;
   const seen = await seeRecords(parts, cluster, { signal, log: null });
   return recordView(seen, await judgingOf(parts, cluster));
 }
@@ -31,7 +30,7 @@ export async function viewSharedRecord(parts: ClusterContext, cluster: StoredClu
 /** Like `lookAtRecord`, but returns the reason as one sentence. null: up to date, as far as the hosts answer. */
 export async function whyBehind(parts: ClusterContext, cluster: StoredCluster): Promise<Advice | null> {
   try {
-    await lookAtRecord(parts, cluster, { signal: AbortSignal.timeout(LOOK_WITHIN_MS), log: null });
+    await lookAtRecord(parts, cluster, { signal: new AbortController().signal, log: null });
     return null;
   } catch (error) {
     return failureAsAdvice(failureOf(error));

@@ -10,6 +10,7 @@ import {
 import type { NodeSample } from '../../../../cluster-node/contract/sample.ts';
 import { follow } from '../../changes/follow.ts';
 import { readBackup } from '../../backup/backup-file.ts';
+import { limitMs } from '../../failures/limits.ts';
 import type { ClusterStatus } from '../../status/cluster-status.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../store/records.ts';
 import type { ClusterContext } from '../apply/context.ts';
@@ -44,8 +45,6 @@ export interface Look extends Reading {
   /** Ids of the nodes that the operator has left out. */
   readonly without?: readonly string[];
 }
-
-const HEARD_WITHIN_MS = 5000;
 
 /** The state of a running node is saved here before it is stopped, if its disk lacks some of it. */
 export function rescuePath(
@@ -150,7 +149,7 @@ async function statusOf(
   { nodeIds, signal }: { nodeIds: ReadonlySet<string>; signal: AbortSignal },
 ): Promise<ClusterStatus> {
   const isHeard = ({ members }: ClusterStatus) => members.every(({ nodeId, fresh }) => fresh || !nodeIds.has(nodeId));
-  await follow(nodes, { clusterId, timeoutMs: HEARD_WITHIN_MS, signal }, (now) => isHeard(now) || null);
+  await follow(nodes, { clusterId, timeoutMs: limitMs.reports, signal }, (now) => isHeard(now) || null);
   return nodes.status(clusterId);
 }
 

@@ -37,8 +37,6 @@ export interface AbandonFacts {
   readonly away: readonly string[];
 }
 
-const CONNECT_WITHIN_MS = 20_000;
-
 /** Fails with `refused` if the generation has served or may have. */
 export const abandonment: Change<Abandon, AbandonFacts, ProvisioningParts> = {
   name: 'abandonReseed',
@@ -46,8 +44,7 @@ export const abandonment: Change<Abandon, AbandonFacts, ProvisioningParts> = {
     const cluster = parts.store.cluster(clusterId);
     const members = parts.store.listMembers(clusterId);
     const asked = hasBegun(cluster) ? members : [];
-    const within = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_WITHIN_MS)]);
-    const ends = await Promise.allSettled(asked.map((member) => reachNode(parts, { cluster, member }, within)));
+    const ends = await Promise.allSettled(asked.map((member) => reachNode(parts, { cluster, member }, signal)));
     signal.throwIfAborted();
     const nodes = ends.flatMap((end) => (end.status === 'fulfilled' ? end.value : []));
     const away = asked.filter((_, at) => ends[at]?.status === 'rejected');

@@ -11,6 +11,7 @@ import {
   setAsideIn,
 } from '../../../../cluster-node/contract/host-layout.ts';
 import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
+import { limitMs } from '../../failures/limits.ts';
 import type { HostPort } from '../../port/host-port.ts';
 import { noOutput, type Script } from '../../port/script.ts';
 import { shellQuote } from '../../ssh/basics/shell-command.ts';
@@ -34,7 +35,7 @@ export interface FenceInput {
   readonly fence: LockFence | null;
 }
 
-const limits = { timeoutMs: 120_000 };
+const limits = { patienceMs: limitMs.queuedScript };
 const FENCED = 'fenced';
 
 /** `what` is for the audit and for failures. Throws SshError, FailureError. */

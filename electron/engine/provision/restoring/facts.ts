@@ -4,6 +4,7 @@ import type { KeyChanges, RestoreConsent, RestoreInPlace } from '../../../contra
 import { refuseBeside } from '../../changes/conflicts.ts';
 import { follow } from '../../changes/follow.ts';
 import { stoppedOnPurpose } from '../../changes/stopped-nodes.ts';
+import { limitMs } from '../../failures/limits.ts';
 import type { Advice } from '../../status/advice.ts';
 import {
   sayUnfinishedReseed,
@@ -50,8 +51,6 @@ export interface RestoreFacts {
   readonly behind: Advice | null;
 }
 
-const CONNECT_WITHIN_MS = 20_000;
-const HEARD_WITHIN_MS = 5000;
 const NOT_COMPARED = { keys: null, auth: { now: null, after: null } };
 
 /** Throws FailureError `notFound`, `noAuthorityKey`, `badBackup`, `nothingSetAside`, `unfinishedChange`. */
@@ -89,7 +88,7 @@ async function sourceOf(parts: ClusterContext, cluster: StoredCluster, { source 
 /** An engine that has just started must first hear the nodes, which may have served since it was killed. */
 async function stillUnfinished({ store, nodes }: ClusterContext, cluster: StoredCluster): Promise<Advice | null> {
   const { clusterId } = cluster;
-  const wait = { clusterId, timeoutMs: HEARD_WITHIN_MS, signal: new AbortController().signal };
+  const wait = { clusterId, timeoutMs: limitMs.reports, signal: new AbortController().signal };
   if (unfinishedGeneration(cluster) !== null)
     await follow(nodes, wait, ({ members }) => members.every(({ fresh }) => fresh) || null);
   return unfinishedGeneration(store.cluster(clusterId));
@@ -97,8 +96,7 @@ async function stillUnfinished({ store, nodes }: ClusterContext, cluster: Stored
 
 async function circumstancesOf({ store, hosts, dates, clock, port }: ClusterContext, cluster: StoredCluster) {
   const members = store.listMembers(cluster.clusterId);
-  const signal = AbortSignal.timeout(CONNECT_WITHIN_MS);
-  const ends = await Promise.allSettled(members.map(({ hostId }) => port.connect({ hostId, asRoot: false }, signal)));
+  const ends = await Promise.allSettled(members.map(({ hostId }) => port.connect({ hostId, asRoot: false })));
   const away = members.filter((_, at) => ends[at]?.status === 'rejected').map(({ hostId }) => hosts.get(hostId).name);
   const isExpired = (dates.expireAtUnixMs(cluster.clusterId) ?? Number.POSITIVE_INFINITY) < clock();
   const stopped = stoppedOnPurpose(store, cluster.clusterId);

@@ -14,7 +14,6 @@ interface Found {
   readonly from: string;
 }
 
-const READ_WITHIN_MS = 20_000;
 /** A damaged header may say anything. */
 const MOST_BELIEVED = 2 ** 51;
 
@@ -37,7 +36,7 @@ export async function highestRevision(rollout: Rollout): Promise<Found> {
 }
 
 async function onDisk({ parts, cluster, run }: Rollout, member: StoredMember): Promise<Found[]> {
-  const signal = AbortSignal.any([run.signal, AbortSignal.timeout(READ_WITHIN_MS)]);
+  const { signal } = run;
   const { login, dataDir } = await reachNode(parts, { cluster, member }, signal);
   const revisions = await parts.port.read(snapshotRevisions, dataDir, { login, signal });
   return revisions

@@ -5,8 +5,6 @@ import type { ClientWay } from '../../hosts/client-ways.ts';
 import type { StoredCluster } from '../../store/records.ts';
 import type { ClusterContext } from '../apply/context.ts';
 
-const TIMEOUTS = { callMs: 5000, connectMs: 2000 };
-
 export interface Answering {
   readonly way: ClientWay;
   readonly revision: number;
@@ -37,7 +35,7 @@ export async function keyChanges(nodes: readonly Answering[], wanted: Restored):
 }
 
 async function ask<T>(way: ClientWay, question: (client: EtcdClient) => Promise<T>) {
-  const client = new EtcdClient(way, TIMEOUTS);
+  const client = new EtcdClient(way);
   try {
     return await question(client);
   } finally {

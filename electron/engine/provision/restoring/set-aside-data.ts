@@ -9,7 +9,6 @@ import { reachNode } from '../salvage/read-folder.ts';
 import { candidatesOf } from '../recovery/remains.ts';
 import { listSetAside, removeSetAside } from './set-aside-scripts.ts';
 
-const LIST_WITHIN_MS = 30_000;
 /** The host of a former member is often gone for good. */
 const FORMER_WITHIN_MS = 8000;
 
@@ -35,7 +34,7 @@ export async function findSetAside(parts: ClusterContext, cluster: StoredCluster
 }
 
 async function copiesOf(parts: ClusterContext, cluster: StoredCluster, member: StoredMember) {
-  const signal = AbortSignal.timeout(LIST_WITHIN_MS);
+  const signal = new AbortController().signal;
   const isFormer = member.former !== undefined;
   const on = await reachNode(parts, { cluster, member }, isFormer ? AbortSignal.timeout(FORMER_WITHIN_MS) : signal);
   const { host, dataDir, place, login } = on;

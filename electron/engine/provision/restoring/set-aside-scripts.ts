@@ -1,6 +1,7 @@
 /** Scripts that list and delete the data of earlier generations in a data folder. */
 import { SET_ASIDE_PREFIX } from '../../../../cluster-node/contract/host-layout.ts';
 import { SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
+import { limitMs } from '../../failures/limits.ts';
 import { noOutput, type ReadingScript, type Script } from '../../port/script.ts';
 import { shellQuote } from '../../ssh/basics/shell-command.ts';
 import { fenceLines, type LockFence } from '../apply/lock-fence.ts';
@@ -24,7 +25,7 @@ const LISTED = new RegExp(`^(\\d+)\\t(${SET_ASIDE_PREFIX}|${OWN})([1-9]\\d{0,5})
 export const listSetAside: ReadingScript<{ dataDir: string; config: string | null }, ListedCopy[]> = {
   name: 'listSetAside',
   effect: 'reads',
-  limits: { timeoutMs: 30_000 },
+  limits: { patienceMs: limitMs.doubtfulDisk },
   shell: ({ dataDir, config }) => `cd ${shellQuote(dataDir)} 2>/dev/null || exit 0
 for aside in ${SET_ASIDE_PREFIX}*; do
   [ "$(ls -A -- "$aside" 2>/dev/null)" = ${SUPERSEDED_FILE} ] || du -sk -- "$aside" 2>/dev/null || true
@@ -47,7 +48,8 @@ function listOwn(config: string): string {
 export const removeSetAside: Script<{ dataDir: string; fence: LockFence }> = {
   name: 'deleteSetAside',
   effect: 'changes',
-  limits: { timeoutMs: 600_000 },
+  // Some file systems free large files slowly, and without the script's CPU.
+  limits: { patienceMs: 600_000 },
   shell: ({ dataDir, fence }) =>
     `set -eu\n${fenceLines(fence)}\nrm -rf -- ${shellQuote(`${dataDir}/${SET_ASIDE_PREFIX}`)}[1-9]*\n`,
   read: noOutput,

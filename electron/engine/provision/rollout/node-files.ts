@@ -4,8 +4,10 @@
  */
 import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import { agentTarget } from '../../agents/agents.ts';
-import { follow, memberOf } from '../../changes/follow.ts';
+import { memberOf } from '../../changes/follow.ts';
+import { followWork } from '../../changes/work-watch.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
+import { limitMs } from '../../failures/limits.ts';
 import type { StepResult } from '../../operations/operations.ts';
 import { loginFor } from '../../port/host-port.ts';
 import type { MemberStatus } from '../../status/member-status.ts';
@@ -19,9 +21,6 @@ import { applySteps } from '../apply/step-script.ts';
 import { type Resource, targetOf } from '../plan/resources.ts';
 import { allHosts } from './all-hosts.ts';
 import type { ClusterStep, ClusterWork, ProvisioningParts } from './rollout.ts';
-
-/** A node looks at its files once a second, and reports once a second. */
-export const LOADED_WITHIN_MS = 20_000;
 
 export interface NodeOnHost {
   readonly member: StoredMember;
@@ -175,6 +174,6 @@ async function awaitLoading(
 ): Promise<Loading> {
   parts.agents.attach(agentTarget(host, cluster));
   await agentReady(parts.agents, host, signal);
-  const wait = { clusterId: cluster.clusterId, timeoutMs: LOADED_WITHIN_MS, signal };
-  return (await follow(parts.nodes, wait, (now) => loadingIn(memberOf(now, member.nodeId)))) ?? 'notSeen';
+  const wait = { clusterId: cluster.clusterId, timeoutMs: limitMs.start, signal };
+  return (await followWork(parts.nodes, wait, (now) => loadingIn(memberOf(now, member.nodeId)))) ?? 'notSeen';
 }

@@ -1,17 +1,18 @@
 /** The steps that changes of a whole cluster are made of. See `../provisioning.ts` for their order. */
-import { follow, memberOf } from '../../changes/follow.ts';
+import { memberOf } from '../../changes/follow.ts';
+import { followWork } from '../../changes/work-watch.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
+import { limitMs } from '../../failures/limits.ts';
 import { isServing } from '../../status/cluster-status.ts';
 import { dataFoldersOf, type StoredMember } from '../../store/records.ts';
 import { takeCapture } from '../apply/capture.ts';
 import type { ClusterContext } from '../apply/context.ts';
 import type { HostApply } from '../apply/host-apply.ts';
 import type { HostWish } from '../apply/host-wish.ts';
-import { verifyServing, waitForQuorum } from '../apply/serving.ts';
+import { awaitStarts, verifyServing, waitForQuorum } from '../apply/serving.ts';
 import { type PlanRecord, plannedOnHost, whatChanged } from '../plan/plan-record.ts';
 import { allHosts } from './all-hosts.ts';
 import { loadedDigestOf } from './certificate-hosts.ts';
-import { LOADED_WITHIN_MS } from './node-files.ts';
 import { hostsLeft } from './hosts-away.ts';
 import { restartInTurn, type Turn } from './rolling.ts';
 import { type Rollout, type ClusterStep, onAllHosts, WHOLE } from './rollout.ts';
@@ -118,7 +119,7 @@ export const awaitCertificates = onAllHosts('none', {
         !one.mustRestart &&
         one.looked.steps.some(({ resource }) => resource.phase === 'Certificates'),
     );
-    await follow(parts.nodes, { clusterId, timeoutMs: LOADED_WITHIN_MS, signal }, (status) => {
+    await followWork(parts.nodes, { clusterId, timeoutMs: limitMs.start, signal }, (status) => {
       rollout.behind = renewed.filter(({ wish: { member, keys } }) => {
         const { sample, service } = memberOf(status, member.nodeId);
         if (sample === null) return service === null || service.state === 'running';
@@ -141,7 +142,10 @@ export const awaitQuorum = onAllHosts('none', {
   rows: [QUORUM],
   applies: shouldServe,
   run: ({ parts, cluster: { clusterId }, run }) =>
-    run.step(QUORUM, () => waitForQuorum(parts.nodes, { clusterId }, run.signal)),
+    run.step(QUORUM, async (report) => {
+      await awaitStarts(parts.nodes, { clusterId, report, signal: run.signal });
+      return waitForQuorum(parts.nodes, { clusterId, report }, run.signal);
+    }),
 });
 
 export const noteServing = onAllHosts('none', {

@@ -11,9 +11,9 @@ import type { HostAddress } from '../../../contract/model.ts';
 import { changedSettings, newClusterSettings, type SettingsChange } from '../../../contract/settings.ts';
 import { certificateWarnings } from '../../certificates/certificate-dates.ts';
 import { dutiesOf } from '../../certificates/duty-secrets.ts';
-import { HEARD_WITHIN_MS } from '../../actions/catch-up.ts';
 import { follow } from '../../changes/follow.ts';
 import { FailureError, type FailureFacts, failureOf } from '../../failures/failure.ts';
+import { limitMs } from '../../failures/limits.ts';
 import { wayWithout } from '../../hosts/host-in-use.ts';
 import { type Advice, failureAsAdvice, joined, objections, remediesOf, textOf } from '../../status/advice.ts';
 import { isServing } from '../../status/cluster-status.ts';
@@ -61,7 +61,6 @@ export interface ClusterRequest {
 
 const PLANS = 'plan';
 const PLANS_SEARCHED = 50;
-const LOOK_WITHIN_MS = 60_000;
 
 /** Plans a new cluster. */
 export async function planRequest(parts: ClusterContext, request: ClusterRequest): Promise<ClusterPlan> {
@@ -165,7 +164,7 @@ export async function wishesOf(
 /** Ids of the nodes that the cluster has not taken in. They would fail their clients, so an apply does not start them. */
 async function nodesOutside(nodes: ClusterContext['nodes'], { clusterId }: StoredCluster): Promise<string[]> {
   // An engine that has just started has heard no node yet.
-  const wait = { clusterId, timeoutMs: HEARD_WITHIN_MS, signal: new AbortController().signal };
+  const wait = { clusterId, timeoutMs: limitMs.reports, signal: new AbortController().signal };
   const status = await follow(nodes, wait, (now) => (isServing(now) === null ? null : now));
   const members = status !== null && isServing(status) ? status.members : [];
   return members.filter(({ standing }) => standing === 'outside').map(({ nodeId }) => nodeId);
@@ -352,7 +351,7 @@ async function leftForLater(
   );
   const [first] = away;
   if (first === undefined || !isMajority(looked.length - away.length, looked.length)) return [];
-  return (await hasStoppedWriting(nodes, first.cluster.clusterId, AbortSignal.timeout(LOOK_WITHIN_MS))) ? away : [];
+  return (await hasStoppedWriting(nodes, first.cluster.clusterId, new AbortController().signal)) ? away : [];
 }
 
 /** `isStale`: the host's facts are not recent. */

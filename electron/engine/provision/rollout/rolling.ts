@@ -13,7 +13,9 @@ import { heirOf, runFailover } from '../../actions/hand-over.ts';
 import type { NodePort } from '../../changes/node-port.ts';
 import { canSpare, healFirst, staysWithoutQuorum } from '../../changes/stop-obstacles.ts';
 import { checkStop, type Stopping, stopVoter } from '../../changes/stop-voter.ts';
+import { followWork } from '../../changes/work-watch.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
+import { limitMs } from '../../failures/limits.ts';
 import type { OperationRun } from '../../operations/operations.ts';
 import { asNextStep } from '../../status/advice.ts';
 import { isCutByFault } from '../../status/node-words.ts';
@@ -22,8 +24,6 @@ import type { StoredMember } from '../../store/records.ts';
 
 /** Number of unexpected changes of leader before the operation fails. */
 const HAND_OVERS = 10;
-/** How long to wait for the first sample of nodes that were just started. */
-const SETTLED_WITHIN_MS = 10_000;
 
 export interface Turn {
   readonly member: StoredMember;
@@ -85,8 +85,8 @@ export async function restartInTurn(port: NodePort, rolling: Rolling, run: Opera
 
 /** The status once it shows a leader, or once waiting for one is in vain. */
 async function leaderAwaited(port: NodePort, clusterId: string, { signal }: OperationRun): Promise<ClusterStatus> {
-  const wait = { clusterId, timeoutMs: SETTLED_WITHIN_MS, signal };
-  const status = await follow(port, wait, (now) => (now.leader !== null || staysWithoutQuorum(now) ? now : null));
+  const wait = { clusterId, timeoutMs: limitMs.election, signal };
+  const status = await followWork(port, wait, (now) => (now.leader !== null || staysWithoutQuorum(now) ? now : null));
   return status ?? port.status(clusterId);
 }
 
@@ -109,7 +109,7 @@ async function handOver(port: NodePort, at: { stop: Stopping; isLast: boolean },
   const { memberSlot } = memberOf(status, nodeId);
   const heir = heirOf(status, memberSlot);
   if (status.leader?.memberSlot !== memberSlot || !heir || !canSpare(status, nodeId)) return true;
-  const wait = { clusterId, timeoutMs: SETTLED_WITHIN_MS, signal: run.signal };
+  const wait = { clusterId, timeoutMs: limitMs.election, signal: run.signal };
   try {
     await runFailover(port, run, { clusterId, target: heir.nodeId });
     return true;
@@ -160,8 +160,8 @@ async function restart(port: NodePort, at: { clusterId: string; turn: Turn }, ru
   const exceptPid = memberOf(before, turn.member.nodeId).service?.pid ?? null;
   const head = headNow(before);
   await turn.restart();
-  await run.step({ ...turn.host, host: turn.host.name, step: 'Catch up' }, async () => {
-    const wanted = { clusterId, nodeId: turn.member.nodeId, head, exceptPid, signal: run.signal };
+  await run.step({ ...turn.host, host: turn.host.name, step: 'Catch up' }, async (report) => {
+    const wanted = { clusterId, nodeId: turn.member.nodeId, head, exceptPid, report, signal: run.signal };
     try {
       return await requireCatchUp(port, { ...wanted, isPointless: isUnavoidable }, 'was restarted');
     } catch (error) {

@@ -2,15 +2,17 @@
 import { readFile } from 'node:fs/promises';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../contract/certificates.ts';
-import { follow, memberOf } from '../../changes/follow.ts';
+import { memberOf } from '../../changes/follow.ts';
 import type { ConsoleTls } from '../../certificates/cluster-keys.ts';
 import { endOfChain } from '../../certificates/issuer.ts';
 import type { KeysCondition } from '../../certificates/next-round.ts';
 import { endOf, fingerprintOf, isDue } from '../../certificates/validity.ts';
+import { followWork } from '../../changes/work-watch.ts';
 import { EtcdCallError } from '../../etcd/call-error.ts';
 import { EtcdClient } from '../../etcd/client.ts';
 import type { EtcdEndpoint } from '../../etcd/open-session.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
+import { limitMs } from '../../failures/limits.ts';
 import type { StepResult } from '../../operations/operations.ts';
 import { type Advice, advice, asNextStep, joined, remediesOf, seeLog, textOf } from '../../status/advice.ts';
 import { type ClusterStatus, isServing } from '../../status/cluster-status.ts';
@@ -25,9 +27,6 @@ import { isMajority } from './some-hosts.ts';
 interface Done extends ClusterWork, Progress {
   readonly before: KeysCondition;
 }
-
-const QUORUM_WITHIN_MS = 20_000;
-const NEXT_SAMPLES_MS = 1500;
 
 /** A sample that was taken during a start that failed still says "running", so it does not decide alone. */
 function runningNodes({ parts, cluster }: ClusterWork, { hosts }: Progress): NodeOnHost[] {
@@ -117,13 +116,13 @@ async function seeQuorum(work: ClusterWork, progress: Progress): Promise<StepRes
   const { hosts } = progress;
   const running = runningNodes(work, progress).length;
   const isExpected = isMajority(running, hosts.all.length);
-  const timeoutMs = isExpected ? QUORUM_WITHIN_MS : NEXT_SAMPLES_MS;
+  const timeoutMs = isExpected ? limitMs.start : limitMs.nextSample;
   const wait = { clusterId: cluster.clusterId, timeoutMs, signal: run.signal };
   // The last samples of hosts that have just failed still show a quorum.
   const sinceUnixMs = isExpected ? 0 : parts.nodes.clock();
   const heardOf = ({ members }: ClusterStatus) =>
     members.filter(({ observation }) => (observation?.observedAtUnixMs ?? 0) > sinceUnixMs).length;
-  const status = await follow(parts.nodes, wait, (now) =>
+  const status = await followWork(parts.nodes, wait, (now) =>
     isServing(now) && heardOf(now) >= now.quorumSize ? now : null,
   );
   if (status === null) return { state: 'skipped', detail: `none is seen; ${running} of ${hosts.all.length} nodes run` };

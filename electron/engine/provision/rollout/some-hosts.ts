@@ -1,9 +1,8 @@
 /** Helps to change a cluster if some hosts do not answer or it takes no writes. */
-import { follow } from '../../changes/follow.ts';
 import type { NodeReader } from '../../changes/node-port.ts';
+import { followWork } from '../../changes/work-watch.ts';
+import { limitMs } from '../../failures/limits.ts';
 import { type ClusterStatus, isServing } from '../../status/cluster-status.ts';
-
-const SERVES_WITHIN_MS = 10_000;
 
 export function isMajority(some: number, all: number): boolean {
   return some > all / 2;
@@ -19,8 +18,8 @@ export function isAboveQuota({ members, working }: ClusterStatus): boolean {
 
 /** True if the cluster has worked before but takes no writes now. Then work on the reachable hosts cannot make it worse. */
 export async function hasStoppedWriting(port: NodeReader, clusterId: string, signal: AbortSignal): Promise<boolean> {
-  const wait = { clusterId, timeoutMs: SERVES_WITHIN_MS, signal };
-  const serving = await follow(port, wait, (now) => (isServing(now) ? now : null));
+  const wait = { clusterId, timeoutMs: limitMs.election, signal };
+  const serving = await followWork(port, wait, (now) => (isServing(now) ? now : null));
   if (serving !== null) return isAboveQuota(serving);
   const status = port.status(clusterId);
   // After an interrupted restore or recovery, no node has run in the present generation.

@@ -13,6 +13,7 @@ import { planChange, previewOfPlan } from '../../changes/admission.ts';
 import type { Change, Looking } from '../../changes/change.ts';
 import { follow } from '../../changes/follow.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
+import { limitMs } from '../../failures/limits.ts';
 import { type Advice, advice, asNextStep, failureAsAdvice, joined, remediesOf, textOf } from '../../status/advice.ts';
 import type { StoredCluster } from '../../store/records.ts';
 import type { ClusterContext } from '../apply/context.ts';
@@ -20,7 +21,6 @@ import { certificateHosts, installCertificates } from './certificate-hosts.ts';
 import { explained, type NodeFacts, observeNodes, type Recipients, sayLeftOut } from './node-files.ts';
 import type { ClusterStep, ClusterWork, ProvisioningParts } from './rollout.ts';
 
-const HEARD_WITHIN_MS = 5000;
 const BRING = 'The nodes get the change while they run.';
 
 interface Facts extends NodeFacts {
@@ -96,7 +96,7 @@ export async function earlierReleases(parts: ClusterContext, cluster: StoredClus
   const { clusterId, name, releaseVersion, lifecycle, trust } = cluster;
   if (trust !== undefined) return [];
   if (lifecycle === 'provisioned' && releaseVersion === parts.resources.nodeBundleVersion) return [];
-  const wait = { clusterId, timeoutMs: HEARD_WITHIN_MS, signal: new AbortController().signal };
+  const wait = { clusterId, timeoutMs: limitMs.reports, signal: new AbortController().signal };
   await follow(parts.nodes, wait, (now) => (now.members.every(({ sample }) => sample !== null) ? now : null));
   const { members } = parts.nodes.status(clusterId);
   const isEarlier = ({ sample }: (typeof members)[number]) =>

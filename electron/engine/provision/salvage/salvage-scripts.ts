@@ -3,6 +3,8 @@
  * works on a host with an earlier release or a read-only disk, and leaves nothing there.
  */
 import { readFile } from 'node:fs/promises';
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
 import { type HostPlace, SET_ASIDE_PREFIX } from '../../../../cluster-node/contract/host-layout.ts';
 import {
   type DiskSurvey,
@@ -14,6 +16,7 @@ import {
   salvageArguments,
 } from '../../../../cluster-node/contract/salvage.ts';
 import { snapshotRevisionIn } from '../../../../cluster-node/contract/snapshot-preamble.ts';
+import { limitMs } from '../../failures/limits.ts';
 import { noOutput, type ReadingScript, type Shell } from '../../port/script.ts';
 import { sh, shellQuote } from '../../ssh/basics/shell-command.ts';
 
@@ -25,8 +28,8 @@ export interface SalvageInput {
   readonly programPath: string;
 }
 
-/** The program is silent while it checks a folder, which takes some seconds for each gigabyte. */
-const limits = { idleTimeoutMs: 180_000 };
+/** A damaged disk may try one block for minutes. */
+const limits = { patienceMs: 180_000 };
 const HEAD_BYTES = 32 * 1024;
 
 export const surveyData: ReadingScript<SalvageInput, DiskSurvey> = {
@@ -59,7 +62,7 @@ export const readHostFile: ReadingScript<string, void> = {
 export const snapshotRevisions: ReadingScript<string, number[]> = {
   name: 'snapshotRevisions',
   effect: 'reads',
-  limits: { timeoutMs: 20_000 },
+  limits: { patienceMs: limitMs.doubtfulDisk },
   shell: (dataDir) => `for file in ${shellQuote(dataDir)}/snapshots/*.snapshot; do
   [ ! -f "$file" ] || { head -c ${HEAD_BYTES} -- "$file" | base64 -w 0; echo; }
 done\n`,
@@ -74,7 +77,7 @@ export const listDataFolders: ReadingScript<
   name: 'listDataFolders',
   effect: 'reads',
   // A disk that does not list a folder in this time hangs.
-  limits: { timeoutMs: 20_000 },
+  limits: { patienceMs: limitMs.doubtfulDisk },
   shell: ({ dataDir, withSetAside }) => `data=${shellQuote(dataDir)}
 for folder in "$data" "$data.moved" ${withSetAside ? `"$data"/${SET_ASIDE_PREFIX}*` : ''}; do
   [ ! -e "$folder" ] || ls -- "$folder/" >/dev/null || exit 1
@@ -96,10 +99,11 @@ while [ ! -e "$data" ]; do data=$(dirname -- "$data"); done
 async function salvage({ place, runtimeVersion, programPath }: SalvageInput, words: readonly string[]): Promise<Shell> {
   const [root = ''] = place.roots;
   const bundle = await readFile(programPath, 'utf8');
+  // Wrapped in a function, because the names of a script on standard input would be global.
+  const packed = await promisify(gzip)(`(function () {${bundle.replace(/^#!.*/, '')}\n})();\n`);
   return {
     // An interrupted upgrade may have left another runtime than the cluster's.
     command: sh`for node in ${place.runtime(runtimeVersion)} ${root}/runtime/*/node; do [ ! -x "$node" ] || exec "$node" - ${words}; done; echo ${`the Node runtime is missing in ${root}/runtime`} >&2; exit 1`,
-    // Wrapped in a function, because the names of a script on standard input would be global.
-    stdin: `(function () {${bundle.replace(/^#!.*/, '')}\n})();\n`,
+    stdin: `eval(String(require('zlib').gunzipSync(Buffer.from('${packed.toString('base64')}', 'base64'))));\n`,
   };
 }

@@ -21,6 +21,8 @@ export interface RunningCommand {
   exit: CommandExit | null;
   /** Resolves when the channel is closed and its streams were read to the end. */
   closed: Promise<void>;
+  /** Resolves when all input that was written before has reached the host. Never settles if the connection ends first. */
+  confirm: () => Promise<void>;
   /**
    * Ends the command on the host (SIGTERM to its process group) and closes the channel. Otherwise sshd would let it
    * run.

@@ -6,6 +6,8 @@ import { type Readable, Transform, type TransformCallback } from 'node:stream';
 
 /** Marker line. Every login shell can `echo` it without quotes. */
 export const BEGINNING = 'synod-output-begins-here';
+/** Begins the line before the marker, which has the id of the command's process. */
+export const PID_WORD = 'synod-process';
 const LINE = Buffer.from(`${BEGINNING}\n`);
 const LONGEST_GREETING_BYTES = 1 << 20;
 
@@ -16,6 +18,11 @@ const LONGEST_GREETING_BYTES = 1 << 20;
 export function ownPart(output: Buffer): Buffer {
   const at = output.indexOf(LINE);
   return at === -1 ? output : output.subarray(at + LINE.length);
+}
+
+export function shellPidIn(output: Buffer): number | null {
+  const found = new RegExp(`${PID_WORD} (\\d{1,10})\\n${BEGINNING}`).exec(output.toString('latin1'));
+  return found && Number(found[1]);
 }
 
 /** True if the command was started. */

@@ -62,6 +62,10 @@ export class Channel implements RunningShell {
     return await new Promise((resolve) => this.#answers.push(resolve));
   }
 
+  /** Servers refuse this request, and do so in order. */
+  readonly confirm = (): Promise<void> =>
+    new Promise((resolve) => void this.request('keepalive@openssh.com').then(() => this.#hasSentClose || resolve()));
+
   /** RFC 4254, 6.7. The sizes in pixels are not sent. */
   readonly resize = ({ columns, rows }: TerminalSize): void =>
     this.#toPeer(Message.channelRequest, 'window-change', { byte: 0 }, columns, rows, 0, 0);

@@ -1,4 +1,5 @@
 /** Limits the time of a login, without the time spent waiting for the operator. Also ends when the caller aborts. */
+import { Patience } from '../../../../cluster-node/basics/patience.ts';
 import { SshError } from '../basics/ssh-error.ts';
 
 export interface LoginClockParts {
@@ -12,7 +13,7 @@ export class LoginClock {
   readonly expired: Promise<never>;
   readonly #parts: LoginClockParts;
   readonly #reject: (error: SshError) => void;
-  #timer: NodeJS.Timeout | undefined;
+  #patience: Patience | undefined;
   #secretsWaitedFor = 0;
   readonly #onAbort = (): void => this.#reject(this.#aborted());
 
@@ -29,17 +30,17 @@ export class LoginClock {
 
   waitingForSecret(waiting: boolean): void {
     this.#secretsWaitedFor += waiting ? 1 : -1;
-    clearTimeout(this.#timer);
+    this.#patience?.stop();
     if (this.#secretsWaitedFor === 0) this.#start();
   }
 
   stop(): void {
-    clearTimeout(this.#timer);
+    this.#patience?.stop();
     this.#parts.signal?.removeEventListener('abort', this.#onAbort);
   }
 
   #start(): void {
-    this.#timer = setTimeout(() => this.#reject(this.#timedOut()), this.#parts.timeoutMs);
+    this.#patience = new Patience(this.#parts.timeoutMs, () => this.#reject(this.#timedOut()));
   }
 
   #timedOut(): SshError {

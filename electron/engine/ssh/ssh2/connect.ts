@@ -4,6 +4,7 @@
  */
 import type { Duplex } from 'node:stream';
 import ssh2, { type AnyAuthMethod, type AuthenticationType } from 'ssh2';
+import { Patience } from '../../../../cluster-node/basics/patience.ts';
 import { type Advice, asNextStep } from '../../status/advice.ts';
 import { type KnownHostLine, type OfferedHostKey, offeredHostKey } from '../basics/known-hosts.ts';
 import type { Link } from '../basics/link.ts';
@@ -20,7 +21,7 @@ import { ssh2Link, wrapInboundKey } from './ssh2-link.ts';
 export interface ConnectOptions {
   /** known_hosts files, unless the target has its own. */
   knownHostsPaths: readonly string[];
-  /** Timeout for TCP connection, key exchange and login together. Does not include waiting for the operator. */
+  /** For each of TCP connection, key exchange and login. Does not include waiting for the operator. */
   connectTimeoutMs: number;
   /** After three intervals without an answer, the host counts as lost. */
   keepaliveIntervalMs: number;
@@ -62,14 +63,14 @@ class Attempt {
   #judgement: ShownKeyJudgement | null = null;
   #offered: OfferedHostKey | undefined;
   #stage: 'reaching' | 'greeting' | 'loggingIn' = 'reaching';
-  #timer: NodeJS.Timeout | undefined;
+  #patience: Patience | undefined;
   #settled = false;
   readonly #onAbort = (): void => this.#fail(abortedBeforeConnect(this.#parts.target));
 
   constructor(parts: AttemptParts) {
     this.#parts = parts;
     this.#login = new Login(parts.target, {
-      waitingForSecret: (waiting) => (waiting ? clearTimeout(this.#timer) : this.#startTimer()),
+      waitingForSecret: (waiting) => (waiting ? this.#patience?.stop() : this.#startTimer()),
     });
   }
 
@@ -85,6 +86,8 @@ class Attempt {
     });
     client.on('handshake', () => (this.#stage = 'loggingIn'));
     client.on('handshake', () => wrapInboundKey(client));
+    const progress = () => this.#patience?.progress();
+    client.once('connect', progress).once('handshake', progress);
     client.on('ready', () => this.#succeed());
     client.on('error', (error) => this.#onError(error));
     client.on('close', () => this.#fail(this.#errorFrom(new Error('the host closed the connection'))));
@@ -138,9 +141,9 @@ class Attempt {
   }
 
   #startTimer(): void {
-    clearTimeout(this.#timer);
+    this.#patience?.stop();
     const timeoutMs = this.#parts.target.connectTimeoutMs ?? this.#parts.options.connectTimeoutMs;
-    this.#timer = setTimeout(() => this.#fail(this.#timeoutError(timeoutMs)), timeoutMs);
+    this.#patience = new Patience(timeoutMs, () => this.#fail(this.#timeoutError(timeoutMs)));
   }
 
   #succeed(): void {
@@ -163,7 +166,7 @@ class Attempt {
   #settle(): boolean {
     if (this.#settled) return false;
     this.#settled = true;
-    clearTimeout(this.#timer);
+    this.#patience?.stop();
     this.#parts.options.signal?.removeEventListener('abort', this.#onAbort);
     return true;
   }

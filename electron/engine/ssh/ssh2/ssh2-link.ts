@@ -26,13 +26,15 @@ export function ssh2Link(client: Client, host: string): Link {
   const ended = new Promise<void>((resolve) => client.on('close', () => resolve()));
   client.on('error', (error) => (ending = { cause: error }));
   client.on('close', () => (ending ??= { cause: undefined }));
+  // ssh2 counts only answers to its keepalives as signs of life, and those may wait behind a download.
+  innerOf(client)._sock?.on('data', innerOf(client)._resetKA);
   return {
     start: async (command) =>
       await new Promise<RunningCommand>((resolve, reject) => {
         const fail = (cause: unknown): void => reject(notStarted({ host, command }, cause));
         try {
           client.exec(underPosixShell(command), (error, channel) => {
-            if (error === undefined) resolve(watch(channel));
+            if (error === undefined) resolve(watch(channel, client));
             else fail(error);
           });
         } catch (error) {
@@ -46,7 +48,7 @@ export function ssh2Link(client: Client, host: string): Link {
           client.shell({ term: TERMINAL_TYPE, cols: columns, rows, width: 0, height: 0 }, (error, channel) => {
             if (error !== undefined) return fail(error);
             const resize = (size: TerminalSize) => channel.setWindow(size.rows, size.columns, 0, 0);
-            resolve(Object.assign(watch(channel), { resize }));
+            resolve(Object.assign(watch(channel, client), { resize }));
           });
         } catch (error) {
           fail(error);
@@ -86,19 +88,42 @@ export function wrapInboundKey(client: Client): void {
 
 /** Destroys the socket, because ssh2 only does that if it is still writable. */
 function dropSocket(client: Client): void {
-  (client as unknown as { _sock?: Duplex })._sock?.destroy();
+  innerOf(client)._sock?.destroy();
+}
+
+/** What ssh2 uses for its own keepalives, and does not publish. */
+interface InnerClient {
+  _sock?: Duplex;
+  _resetKA: () => void;
+  _protocol: { ping: () => void };
+  /** One for each global request that waits for its answer. They get an Error when the connection ends. */
+  _callbacks: ((failure: Error | boolean) => void)[];
+}
+
+function innerOf(client: Client): InnerClient {
+  return client as unknown as InnerClient;
+}
+
+function ping(client: Client): Promise<void> {
+  const inner = innerOf(client);
+  return new Promise((resolve) => {
+    if (!inner._sock?.writable) return;
+    inner._callbacks.push((failure) => failure instanceof Error || resolve());
+    inner._protocol.ping();
+  });
 }
 
 /**
  * Must run in the callback that delivers the channel, because the exit code of a short command is in the same packet.
  */
-function watch(channel: ClientChannel): RunningCommand {
+function watch(channel: ClientChannel, client: Client): RunningCommand {
   const running: RunningCommand = {
     stdin: channel.stdin,
     stdout: channel.stdout,
     stderr: channel.stderr,
     exit: null,
     closed: new Promise((resolve) => channel.on('close', resolve)),
+    confirm: () => ping(client),
     stop: () => stopOnHost(channel),
     close: () => channel.close(),
   };

@@ -31,6 +31,7 @@ export class SimulatedHost implements Machine {
   isUp = true;
   /** Only those of one zone reach each other. */
   zone = 0;
+  loadMs = 0;
   /** Grows at each loss of power or network. No connection outlasts that. */
   cuts = 0;
   /** Grows at each loss of power. */

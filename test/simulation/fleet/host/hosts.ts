@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import type { Random } from '../../../../cluster-node/basics/random.ts';
 import { listenAddressesOf } from '../../../../cluster-node/contract/node-addresses.ts';
 import { nodeAddressesOf } from '../../../../electron/contract/host-network.ts';
+import { limitMs } from '../../../../electron/engine/failures/limits.ts';
 import type { HostLink } from '../../../../electron/engine/hosts/host-link.ts';
 import type { Script, ScriptName } from '../../../../electron/engine/port/script.ts';
 import type { HostSession, HostTransport, RunOptions, Upload } from '../../../../electron/engine/port/transport.ts';
@@ -14,8 +15,6 @@ import { digestOf, identityOf } from './looking.ts';
 import { ScriptExit, type ScriptRun } from './script-run.ts';
 import { simulatedScripts } from './scripts.ts';
 
-const DEFAULT_TIMEOUT_MS = 30_000;
-const FACTS_TIMEOUT_MS = 60_000;
 const PAUSE_MS = 1;
 /** Only size and digest of a larger file are kept. */
 const MOST_KEPT_BYTES = 1 << 20;
@@ -71,7 +70,7 @@ export class SimulatedHosts {
     const reach = async (way: Way, stored: StoredHost, signal?: AbortSignal) => {
       await way.connection.connect(signal);
       const { peer } = listenAddressesOf(nodeAddressesOf(stored));
-      const call = { name: 'facts', effect: 'reads', timeoutMs: FACTS_TIMEOUT_MS, signal } as const;
+      const call = { name: 'facts', effect: 'reads', timeoutMs: limitMs.script, signal } as const;
       return { state: () => way.connection.state, facts: () => this.#send(way, call, (host) => host.facts(peer)) };
     };
     return {
@@ -100,7 +99,7 @@ export class SimulatedHosts {
         const { name, effect } = script;
         const { act, isExclusive, script: implemented } = simulatedScripts[name];
         if (implemented !== script) throw new Error(`two scripts are named ${name}`);
-        const { signal, stdoutTo, idleTimeoutMs, timeoutMs = idleTimeoutMs ?? DEFAULT_TIMEOUT_MS } = options;
+        const { signal, stdoutTo, patienceMs = limitMs.script, timeoutMs = patienceMs } = options;
         const printed: (string | Uint8Array)[] = [];
         const output = await this.#send(way, { name, effect, timeoutMs, signal }, (host, isHeard) => {
           const print = (bytes: string | Uint8Array) => void printed.push(bytes);
@@ -112,7 +111,7 @@ export class SimulatedHosts {
         return output as Output;
       },
       upload: (file, signal) => {
-        const call = { name: 'upload', effect: 'changes', timeoutMs: FACTS_TIMEOUT_MS, signal } as const;
+        const call = { name: 'upload', effect: 'changes', timeoutMs: limitMs.script, signal } as const;
         const content = file.bytes <= MOST_KEPT_BYTES ? readFileSync(file.localPath) : '';
         return this.#send(way, call, (host) => receive(host, file, { content, user: userOn(host) }));
       },

@@ -27,6 +27,8 @@ export interface Machine extends Location {
   readonly addresses: readonly string[];
   /** It has power. */
   readonly isUp: boolean;
+  /** How long a node needs to load its data here. Missing: no time. */
+  readonly loadMs?: number;
   /** The login's home folder. */
   readonly home: string;
   readonly files: Files;

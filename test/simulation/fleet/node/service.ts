@@ -15,6 +15,8 @@ import { NodeProcess, portsOf, type World } from './process.ts';
 
 const START_MS = { from: 100, end: 400 };
 const STOP_MS = 20;
+/** The agent answers a start by then, even if the node still loads. */
+const START_ANSWERED_MS = 20_000;
 
 interface ServiceParts extends World {
   readonly machine: Machine;
@@ -31,6 +33,8 @@ export class Service {
   /** Grows when a start that is under way must not happen. */
   #attempt = 0;
   #launchedAtMs = 0;
+  /** The attempt whose process loads its data. */
+  #loading: number | null = null;
   /** Calls that wait for the outcome of a start. */
   #starting: (() => void)[] = [];
   /** Changes are carried out in the order of their requests. */
@@ -41,7 +45,10 @@ export class Service {
   }
 
   get state(): ServiceState {
-    return { nodeId: this.#parts.nodeId, pid: this.process?.pid ?? null, ...this.#state };
+    const { nodeId, scheduler } = this.#parts;
+    if (this.#loading !== this.#attempt) return { nodeId, pid: this.process?.pid ?? null, ...this.#state };
+    const work = { kind: 'load', done: Math.floor(scheduler.nowMs - this.#launchedAtMs), total: null } as const;
+    return { nodeId, pid: 1, state: 'running', restarts: this.#state.restarts, reason: 'it is starting', work };
   }
 
   /** Rejects with CallFailedError if the node does not come up. */
@@ -92,7 +99,7 @@ export class Service {
   }
 
   async #start(): Promise<ServiceState> {
-    if (this.process !== null) return this.state;
+    if (this.process !== null || this.#loading === this.#attempt) return this.state;
     if (this.#state.state !== 'restarting' || this.#isFailing) this.launch();
     await new Promise<void>((resolve) => this.#starting.push(resolve));
     const { state } = this;
@@ -119,8 +126,17 @@ export class Service {
     const { scheduler, random } = this.#parts;
     const attempt = ++this.#attempt;
     this.#launchedAtMs = scheduler.nowMs + pauseMs;
-    scheduler.after(pauseMs + random.between(START_MS.from, START_MS.end), () => {
-      if (attempt === this.#attempt) void this.#run().catch((error: unknown) => this.#onStartFailed(error));
+    const { loadMs = 0 } = this.#parts.machine;
+    if (loadMs > START_ANSWERED_MS)
+      scheduler.after(pauseMs + START_ANSWERED_MS, () => {
+        if (attempt !== this.#attempt) return;
+        this.#loading = attempt;
+        this.#tellStarters();
+      });
+    scheduler.after(pauseMs + loadMs + random.between(START_MS.from, START_MS.end), () => {
+      if (attempt !== this.#attempt) return;
+      this.#loading = null;
+      void this.#run().catch((error: unknown) => this.#onStartFailed(error));
     });
   }
 

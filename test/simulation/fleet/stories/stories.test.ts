@@ -9,3 +9,4 @@ await import('./recovery.ts');
 await import('./restore.ts');
 await import('./rolling.ts');
 await import('./rotation.ts');
+await import('./slow.ts');

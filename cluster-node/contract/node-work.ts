@@ -1,0 +1,19 @@
+/** Long work that keeps a node from serving, and how far it is. */
+import * as z from 'zod';
+
+const nodeWorkSchema = z.object({
+  /**
+   * `compute`: the node does not answer, and the agent counts its CPU time in seconds. `replay` counts slots. The others
+   * count the bytes of a snapshot.
+   */
+  kind: z.enum(['compute', 'check', 'import', 'fetch', 'load', 'write', 'replay']),
+  done: z.number().min(0),
+  /** May be an estimate. null: unknown. */
+  total: z.number().min(0).nullable(),
+  /** The slot of a peer's snapshot. */
+  slot: z.number().optional(),
+});
+export type NodeWork = z.infer<typeof nodeWorkSchema>;
+
+/** null: there is none. Missing: the node or its agent is of a release that does not report it. */
+export const reportedWorkSchema = nodeWorkSchema.nullable().optional().catch(undefined);

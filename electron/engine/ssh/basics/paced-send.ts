@@ -1,0 +1,56 @@
+/**
+ * Sends many bytes over a connection that others share. What is written waits in the buffers of kernel and routers, and
+ * every later message waits behind it. So only as much is under way as has arrived in the last round trip plus `QUEUE_MS`.
+ */
+import type { Writable } from 'node:stream';
+
+const QUEUE_MS = 500;
+export const FIRST_WINDOW_BYTES = 32 << 10;
+const LEAST_WINDOW_BYTES = 8 << 10;
+const LARGEST_PIECE_BYTES = 512 << 10;
+const PIECES_PER_WINDOW = 4;
+
+export interface Line {
+  readonly to: Writable;
+  /** Resolves when everything that was written before has reached the other side. */
+  readonly confirm: () => Promise<unknown>;
+  /** Gets the total so far. */
+  readonly onArrived: (bytes: number) => void;
+}
+
+/** Resolves when all is written. Rejects with the source's errors. May never settle if the line breaks. */
+export async function sendPaced(source: AsyncIterable<Uint8Array> | Iterable<Uint8Array>, line: Line): Promise<void> {
+  const window = new SendWindow();
+  const underWay: Promise<void>[] = [];
+  let [sentBytes, arrivedBytes] = [0, 0];
+  const confirm = async (bytes: number) => {
+    const sentAtMs = performance.now();
+    await line.confirm();
+    window.onArrived(bytes, sentAtMs);
+    line.onArrived((arrivedBytes += bytes));
+  };
+  for await (const chunk of source)
+    for (let at = 0; at < chunk.length; ) {
+      while (sentBytes - arrivedBytes >= window.bytes) await underWay.shift();
+      const piece = chunk.subarray(at, at + Math.min(LARGEST_PIECE_BYTES, Math.ceil(window.bytes / PIECES_PER_WINDOW)));
+      if (await new Promise((written) => line.to.write(piece, written))) return;
+      at += piece.length;
+      sentBytes += piece.length;
+      underWay.push(confirm(piece.length));
+    }
+}
+
+class SendWindow {
+  bytes = FIRST_WINDOW_BYTES;
+  #recent = [{ atMs: performance.now(), bytes: FIRST_WINDOW_BYTES }];
+  #roundTripMs = Number.POSITIVE_INFINITY;
+
+  onArrived(bytes: number, sentAtMs: number): void {
+    const atMs = performance.now();
+    this.#roundTripMs = Math.min(this.#roundTripMs, atMs - sentAtMs);
+    const sinceMs = atMs - this.#roundTripMs - QUEUE_MS;
+    this.#recent = [...this.#recent.filter((one) => one.atMs >= sinceMs), { atMs, bytes }];
+    const arrived = this.#recent.reduce((sum, one) => sum + one.bytes, 0);
+    this.bytes = Math.max(LEAST_WINDOW_BYTES, arrived);
+  }
+}

@@ -1,0 +1,37 @@
+/** Tells a silent command that works from one that hangs, by the CPU time of its processes on the host. */
+import type { Readable } from 'node:stream';
+import { hasOwnPart, shellPidIn } from './basics/own-output.ts';
+import { type ShellCommand, sh } from './basics/shell-command.ts';
+
+const SEARCHED_BYTES = 64 << 10;
+/** A tick is 10 ms. A program that only runs its timers takes minutes for this many. */
+const TICKS_PER_UNIT = 10;
+
+/** After the name in proc_pid_stat(5), field 2 is the parent, and 12 to 15 are the times, with those of ended children. */
+const SUM_BELOW_TOP = `{ pid = $1; sub(/.*[)] /, ""); parent[pid] = $2; ticks[pid] = $12 + $13 + $14 + $15 }
+END {
+  for (pid in ticks) {
+    at = pid
+    for (depth = 0; depth < 64 && at != top && (at in ticks); depth++) at = parent[at]
+    if (at == top) sum += ticks[pid]
+  }
+  printf "%d", sum
+}`;
+
+/** Returns a `measure` for `Patience`. Call it in the turn in which the reading of `stdout` begins. */
+export function cpuMeasure(
+  stdout: Readable,
+  ask: (command: ShellCommand) => Promise<{ stdout: string }>,
+): () => Promise<number | null> {
+  let beginning = Buffer.alloc(0);
+  stdout.on('data', function collect(chunk: Buffer) {
+    beginning = Buffer.concat([beginning, chunk]);
+    if (hasOwnPart(beginning) || beginning.length > SEARCHED_BYTES) stdout.off('data', collect);
+  });
+  return async () => {
+    const pid = shellPidIn(beginning);
+    if (pid === null) return null;
+    const answer = await ask(sh`cat /proc/[0-9]*/stat 2>/dev/null | awk -v top=${pid} ${SUM_BELOW_TOP}`);
+    return /^\d+$/.test(answer.stdout) ? Math.floor(Number(answer.stdout) / TICKS_PER_UNIT) : null;
+  };
+}
