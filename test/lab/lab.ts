@@ -28,6 +28,7 @@ import {
   readState,
   writeState,
 } from './lab-state.ts';
+import { type LinkQuality, writeLinkQuality } from './link.ts';
 import { Switch } from './network.ts';
 import { labObstacle } from './obstacle.ts';
 import { rootFileSystem } from './root-file-system.ts';
@@ -89,6 +90,8 @@ export class Lab implements AsyncDisposable {
   readonly knownHostsPath: string;
   /** OpenSSH's format, without passphrase; the public half is beside it. */
   readonly keyPath: string;
+  /** Put it before a command to run that at the switch, where the machine's link does not slow it. */
+  readonly atSwitch: readonly string[];
   readonly #switch: Switch;
 
   constructor(state: LabState) {
@@ -98,6 +101,7 @@ export class Lab implements AsyncDisposable {
     this.knownHostsPath = join(labFolder(state.name), 'known_hosts');
     this.keyPath = join(labFolder(state.name), 'key');
     this.#switch = new Switch(enclosure);
+    this.atSwitch = ['nsenter', '--target', String(state.enclosure.pid), '--net'];
     const make = (host: HostState, jump: readonly string[]): LabHost =>
       new LabHost(host, { labName: state.name, enclosure, switch: this.#switch, jump });
     const bastion = state.hosts.find(({ options }) => options.segment === 'both');
@@ -110,6 +114,12 @@ export class Lab implements AsyncDisposable {
     const host = this.hosts[number - 1];
     if (host === undefined) throw new Error(`lab ${this.name} has hosts 1 to ${this.hosts.length}, not ${number}`);
     return host;
+  }
+
+  /** Puts this machine behind a slow cable, which its connections to all hosts share. `out` is from the machine. */
+  async linkMachine(quality: LinkQuality): Promise<void> {
+    await writeLinkQuality(labFolder(this.name), quality);
+    await this.#switch.cableMachine(labFolder(this.name));
   }
 
   /** Nothing passes between them; this machine reaches both. */

@@ -1,4 +1,6 @@
 /** Faults of the switch between hosts. A port is `f3`, `b3` or `d3`: host 3 on the front, back or data segment. */
+import { join } from 'node:path';
+import { until } from '../fixtures/until.ts';
 import type { Enclosure } from './enclosure.ts';
 
 const TABLE = 'bridge faults';
@@ -12,6 +14,18 @@ export class Switch {
 
   async setPort(port: string, state: 'up' | 'down'): Promise<void> {
     await this.#enclosure.run(['ip', 'link', 'set', port, state]);
+  }
+
+  /** Leads the machine's port through cable.py, unless it does so already. `folder` has the file of its quality. */
+  async cableMachine(folder: string): Promise<void> {
+    const isThere = () => this.#enclosure.succeeds(['ip', 'link', 'show', 'near-end']);
+    if (await isThere()) return;
+    const cable = [join(import.meta.dirname, 'scripts/cable.py'), 'far-end', 'near-end', join(folder, 'cable.json')];
+    this.#enclosure.spawn(['/usr/bin/python3', ...cable], join(folder, 'cable.log'));
+    await until("the machine's cable is there", isThere);
+    const ports = ['near-end master front', 'far-end master far', 'machine master far'];
+    const lines = ['link add far up type bridge', ...ports.map((port) => `link set ${port} up`)];
+    await this.#enclosure.run(['ip', '-batch', '-'], { input: `${lines.join('\n')}\n` });
   }
 
   /** Frames that come in from one port do not go out of the other. */

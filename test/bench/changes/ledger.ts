@@ -32,11 +32,16 @@ export class Ledger implements Disposable {
   readonly #gone = new Set<Write>();
   readonly #access: Access;
   readonly #process;
+  readonly #within: readonly string[];
 
-  constructor(program: string, access: Access) {
+  /** `within`: a command that runs the clients in another network. */
+  constructor(program: string, access: Access, within: readonly string[] = []) {
+    this.#within = within;
     const { endpoints, tls } = access;
     this.#access = access;
-    this.#process = spawn(program, [tls.ca, tls.cert, tls.key, ...endpoints], { stdio: ['pipe', 'pipe', 'inherit'] });
+    this.#process = spawn('env', [...within, program, tls.ca, tls.cert, tls.key, ...endpoints], {
+      stdio: ['pipe', 'pipe', 'inherit'],
+    });
     createInterface(this.#process.stdout).on('line', (line) => this.#writes.push(writeSchema.parse(JSON.parse(line))));
   }
 
@@ -77,7 +82,7 @@ export class Ledger implements Disposable {
     const { ca, cert, key } = this.#access.tls;
     const login = ['--endpoints', this.#endpointOf(host), '--cacert', ca, '--cert', cert, '--key', key];
     const get = ['get', '--prefix', 'writer/', '--print-value-only', '--command-timeout', '30s'];
-    return new Set((await run(['env', 'ETCDCTL_API=3', 'etcdctl', ...login, ...get])).split('\n'));
+    return new Set((await run(['env', 'ETCDCTL_API=3', ...this.#within, 'etcdctl', ...login, ...get])).split('\n'));
   }
 
   #endpointOf({ address, name }: LabHost): string {

@@ -5,8 +5,11 @@ import { startSynod } from '../../demo/synod.ts';
 
 export class Operator {
   readonly #stateDir: string;
+  readonly #script: string | undefined;
 
-  constructor(stateDir: string) {
+  /** `script`: the command line of another build. */
+  constructor(stateDir: string, script?: string) {
+    this.#script = script;
     this.#stateDir = stateDir;
   }
 
@@ -35,7 +38,7 @@ export class Operator {
 
   #start(words: readonly string[]) {
     process.stderr.write(`${new Date().toISOString()} synod ${words.join(' ')}\n`);
-    const command = startSynod(['--state', this.#stateDir, '--json', ...words]);
+    const command = startSynod(['--state', this.#stateDir, '--json', ...words], {}, this.#script);
     command.process.stderr?.pipe(process.stderr, { end: false });
     return command;
   }
