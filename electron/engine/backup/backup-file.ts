@@ -1,5 +1,5 @@
 /** Writes and reads backups in the format of cluster-node/formats/backup-format.ts. */
-import { createHash } from 'node:crypto';
+import { createHash, type Hash } from 'node:crypto';
 import { type FileHandle, open, stat } from 'node:fs/promises';
 import * as z from 'zod';
 import {
@@ -42,6 +42,11 @@ export class BackupWriter {
     this.#snapshot.update(bytes);
     this.#snapshotBytes += bytes.length;
     await this.#write(bytes);
+  }
+
+  /** The SHA-256 of the snapshot so far, which the caller may continue. */
+  hashSoFar(): Hash {
+    return this.#snapshot.copy();
   }
 
   /** Writes the end of the file and syncs it to disk. */

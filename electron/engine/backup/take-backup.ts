@@ -3,7 +3,7 @@
  * the owner can read the file. It is written under a temporary name, and renamed after the node's digest was verified
  * and everything is on disk. If the transfer fails, the temporary file is removed.
  */
-import { createHash, randomBytes } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { snapshotSizeIn, snapshotSlotIn } from '../../../cluster-node/contract/snapshot-preamble.ts';
 import type { BackupManifest } from '../../contract/backup.ts';
@@ -101,13 +101,18 @@ export type BackupFile = Pick<BackupRequest, 'cluster' | 'path' | 'force' | 'rec
 /** `fill` adds the snapshot, and says what it is. The file appears whole or not at all. */
 export async function writeBackup(
   { cluster, path, force, recipients = [], nowUnixMs }: BackupFile,
-  fill: (writer: Pick<BackupWriter, 'add'>) => Promise<Pick<BackupManifest, 'nodeName' | 'slot' | 'revision'>>,
+  fill: (
+    writer: Pick<BackupWriter, 'add' | 'hashSoFar'>,
+  ) => Promise<Pick<BackupManifest, 'nodeName' | 'slot' | 'revision'>>,
 ): Promise<BackupManifest> {
   const aside = `${path}.${randomBytes(4).toString('hex')}.part`;
   const file = await createPrivateFile(aside).catch(failsToWrite(path));
   try {
     const writer = new BackupWriter(file, recipients.length === 0 ? undefined : await encryptingTo(file, recipients));
-    const { nodeName, slot, revision } = await fill({ add: (bytes) => writer.add(bytes).catch(failsToWrite(path)) });
+    const { nodeName, slot, revision } = await fill({
+      add: (bytes) => writer.add(bytes).catch(failsToWrite(path)),
+      hashSoFar: () => writer.hashSoFar(),
+    });
     const manifest = await writer
       .finish({
         formatVersion: 1,
@@ -132,13 +137,13 @@ export async function writeBackup(
 /** The digest at the end of the stream verifies the snapshot, but is not part of it. */
 async function receive(
   client: EtcdClient,
-  writer: Pick<BackupWriter, 'add'>,
+  writer: Pick<BackupWriter, 'add' | 'hashSoFar'>,
   { request, report }: { request: BackupRequest; report: StepReport },
 ): Promise<Pick<BackupManifest, 'slot' | 'revision'>> {
-  const digest = createHash('sha256');
   const tell = transferReport(report);
   let slot: number | null = null;
   let aboutBytes: number | null = null;
+  const beginning: Uint8Array[] = [];
   let revision = 0;
   let received = 0;
   let isWhole = false;
@@ -150,16 +155,19 @@ async function receive(
     }
     slot ??= snapshotSlotIn(blob);
     if (slot === null) throw new Error('its data does not begin like a snapshot');
-    aboutBytes ??= snapshotSizeIn(blob);
+    // The size comes with the second piece.
+    if (beginning.length < 2) {
+      beginning.push(blob);
+      aboutBytes = snapshotSizeIn(Buffer.concat(beginning));
+    }
     revision = Number(header?.revision ?? 0n);
-    digest.update(blob);
     await writer.add(blob);
     received += blob.length;
     tell({ sentBytes: received, totalBytes: aboutBytes, isAbout: true });
     isWhole = remainingBytes > 0n;
   }
   if (slot === null || proof.length < DIGEST_BYTES) throw new Error(`the transfer was cut off after ${received} bytes`);
-  digest.update(proof.subarray(0, -DIGEST_BYTES));
+  const digest = writer.hashSoFar().update(proof.subarray(0, -DIGEST_BYTES));
   if (!digest.digest().equals(proof.subarray(-DIGEST_BYTES)))
     throw new Error('the received data does not match the SHA-256 at its end');
   return { slot, revision };
