@@ -83,6 +83,7 @@ function environmentOf({ subnet, number, options, rootFileSystem, cgroups }: Hos
     KIND: options.kind ?? 'full',
     CABLE: options.cable ?? 'plain',
     DATA_MIB: options.dataDiskMiB ?? 64,
+    SYSTEM_MIB: options.systemDiskMiB ?? 2048,
     ROOT_FILE_SYSTEM: rootFileSystem,
     NODE: process.execPath,
     CGROUPS: cgroups.join(' '),

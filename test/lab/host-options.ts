@@ -10,6 +10,8 @@ export interface HostOptions {
   readonly cable?: 'plain' | 'slow';
   /** 64 without. */
   readonly dataDiskMiB?: number;
+  /** 2048 without. */
+  readonly systemDiskMiB?: number;
   /** Makes `clock` work: programs started by the system manager and over SSH see a clock that can be moved. */
   readonly movableClock?: boolean;
   /** 22 without. */

@@ -80,7 +80,7 @@ export async function doJobs({ lab, folder, writerProgram, keys, operator, nextO
   });
   await job('upgrade', () => nextOperator.run(['cluster', 'apply', NAME, '--yes']));
   await check(hosts);
-  const replace = ['cluster', 'replace-node', NAME, 'node-3', lab.host(4).name, ...DATA, '--confirm', 'node-3'];
+  const replace = ['cluster', 'replace-node', NAME, 'node-3', lab.host(4).name, ...DATA, '--yes'];
   await job('replace', () => nextOperator.run(replace));
   const isAfterCheck = ofPresentDataSince(Date.now());
   await check(hosts.slice(0, 2));

@@ -57,7 +57,9 @@ async function play({ begin, keys }: Condition, job: Site['job'], hasSmallRuntim
   const operatorOf = (build: string) => new Operator(join(folder, 'state'), copyBuild(folder, build, hasSmallRuntime));
   const [operator, nextOperator] = [operatorOf('a'), operatorOf('b')];
   const dataDiskMiB = 2048 + Math.ceil(keys / 80);
-  const lab = ending.use(await startLab({ hosts: Array.from({ length: 4 }, () => ({ dataDiskMiB })) }));
+  const lab = ending.use(
+    await startLab({ hosts: Array.from({ length: 4 }, () => ({ dataDiskMiB, systemDiskMiB: dataDiskMiB })) }),
+  );
   for (const { name, address, keyPath, fingerprints } of lab.hosts) {
     const login = ['--address', address, '--user', 'ops', '--key', keyPath, '--fingerprint', fingerprints[0] ?? ''];
     await operator.run(['host', 'add', name, ...login]);
