@@ -19,7 +19,7 @@ import { fail, type Headers } from './calls.ts';
 import type { Answer, Call } from './grpc-server.ts';
 import { runSteps } from './later-steps.ts';
 import { LongAnswer } from './long-answer.ts';
-import { fieldHead, PairEncoder } from './pair-encoding.ts';
+import { fieldHead, PairEncoder } from '../machine/pair-encoding.ts';
 
 /** A piece ends with the pair that fills it to this size. */
 const PIECE_BYTES = 128 * 1024;

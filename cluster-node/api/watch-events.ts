@@ -5,7 +5,7 @@ import { WatchResponse } from '../contract/etcd/rpc.ts';
 import type { KeyChange } from '../machine/key-change.ts';
 import type { Versions } from '../machine/versions.ts';
 import type { Headers } from './calls.ts';
-import { EventEncoder } from './pair-encoding.ts';
+import { EventEncoder } from '../machine/pair-encoding.ts';
 
 /** Largest response for clients that ask for fragments; the same limit as etcd's. */
 const MAX_FRAGMENT_BYTES = 2 * 1024 * 1024;

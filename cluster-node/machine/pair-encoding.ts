@@ -1,7 +1,7 @@
 /** Writes the pairs of ranges and events straight from the store's memory. The generated codec would need an object for each. */
 import { Event_EventType as EventType } from '../contract/etcd/kv.ts';
-import { type KeyChange, pairBefore } from '../machine/key-change.ts';
-import { NO_VERSION, type VersionRef, type Versions } from '../machine/versions.ts';
+import { type KeyChange, pairBefore } from './key-change.ts';
+import { NO_VERSION, type VersionRef, type Versions } from './versions.ts';
 
 /** Protobuf's tags: the field's number and its wire type. */
 const KVS = (2 << 3) | 2;
