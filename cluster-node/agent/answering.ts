@@ -2,8 +2,8 @@
 import { adminCalls } from '../contract/admin.ts';
 import type { ServiceState } from '../contract/sample.ts';
 import { CallFailedError, callSocket } from '../supervisor/socket-call.ts';
+import { limitMs } from './limits.ts';
 
-const ADMIN_TIMEOUT_MS = 500;
 export const STILL_READING = 'it runs and is still reading its log; it answers when that is done';
 
 export function unknownState(nodeId: string, reason: string): ServiceState {
@@ -18,7 +18,7 @@ export async function lookAtAdmin(folder: {
     // Not `sample`: that would begin a new interval of the node's percentiles.
     const { result } = adminCalls.listFaults;
     const socketPath = folder.adminSocket;
-    await callSocket({ socketPath, call: 'listFaults', params: {}, result, timeoutMs: ADMIN_TIMEOUT_MS });
+    await callSocket({ socketPath, call: 'listFaults', params: {}, result, timeoutMs: limitMs.answerInSample });
     return { starting: null };
   } catch (error) {
     const isStarting = error instanceof CallFailedError && error.callError.kind === 'starting';

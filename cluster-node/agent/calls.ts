@@ -16,6 +16,7 @@ import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
 import { askNode } from './ask-node.ts';
 import { KeyedQueue, within } from './bounded.ts';
 import { endDowntime, healInNode, injectFault, listFaults } from './faults.ts';
+import { limitMs } from './limits.ts';
 import { listNodeFolders, type NodeFolder, openNodeFolder } from './node-folders.ts';
 import type { NodeService } from './node-service.ts';
 import { sourceAddresses } from './packets/addresses.ts';
@@ -25,9 +26,7 @@ import { recordingPage } from './recording.ts';
 import { removeNode } from './remove-node.ts';
 import { serviceOf, stateOfFound } from './service.ts';
 
-const DISK_TIMEOUT_MS = 10_000;
 const DOWNTIME_TIMEOUT_MS = 2_000;
-const ADMIN_TIMEOUT_MS = 5_000;
 
 type Actions = { readonly [C in AgentCall]: (params: AgentParams<C>) => Promise<AgentResult<C>> };
 
@@ -104,13 +103,13 @@ function agentActions(place: HostPlace): Actions {
     remove: (params) => perNode.run(params.nodeId, () => removeNode({ place, ...params })),
     logTail: async ({ nodeId, lines }) => {
       const folder = await openFolder(place, nodeId);
-      return { lines: await onDisk(serviceOf(folder).tailLog(lines), `reading the log of ${nodeId}`) };
+      return { lines: await fromLog(folder, serviceOf(folder).tailLog(lines)) };
     },
     recording: async ({ nodeId, ...request }) =>
       onDisk(recordingPage(await openFolder(place, nodeId), request), `reading the flight record of ${nodeId}`),
     logPage: async ({ nodeId, ...request }) => {
       const folder = await openFolder(place, nodeId);
-      return onDisk(serviceOf(folder).logPage(request), `reading the log of ${nodeId}`);
+      return fromLog(folder, serviceOf(folder).logPage(request));
     },
     injectFault: async ({ nodeId, aim, lease: { fault, ...lease } }) => {
       if (fault.kind === 'pause')
@@ -136,7 +135,7 @@ function nodeActions(place: HostPlace): Pick<Actions, NodeCall> {
     const { field } = nodeCalls[call];
     const params = (field === null ? given : given[field]) as { readonly timeoutMs?: number };
     // The node itself ends the call after `timeoutMs`; the extra time covers the round trip.
-    const timeoutMs = (params.timeoutMs ?? 0) + ADMIN_TIMEOUT_MS;
+    const timeoutMs = (params.timeoutMs ?? 0) + limitMs.answer;
     return askNode(await openFolder(place, nodeId), { call, params, timeoutMs });
   };
   const calls = Object.keys(nodeCalls) as NodeCall[];
@@ -148,10 +147,15 @@ function openFolder(place: HostPlace, nodeId: string): Promise<NodeFolder> {
   return onDisk(openNodeFolder(place, nodeId), `reading the folder of ${nodeId}`);
 }
 
+/** A read of the journal has its own patience. */
+function fromLog<T>({ keeper, nodeId }: NodeFolder, work: Promise<T>): Promise<T> {
+  return keeper === 'systemd' ? work : onDisk(work, `reading the log of ${nodeId}`);
+}
+
 async function onDisk<T>(work: Promise<T>, what: string): Promise<T> {
   const late = Symbol('late');
-  const done = await within(work, DISK_TIMEOUT_MS, late);
+  const done = await within(work, limitMs.disk, late);
   if (done === late)
-    throw failCall('timeout', `${what} took longer than ${formatDuration(DISK_TIMEOUT_MS)}: the disk may hang`);
+    throw failCall('timeout', `${what} took longer than ${formatDuration(limitMs.disk)}: the disk may hang`);
   return done;
 }

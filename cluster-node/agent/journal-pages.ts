@@ -4,18 +4,22 @@ import { createInterface } from 'node:readline';
 import type { LogEntry, LogPage, LogPageRequest } from '../contract/log-page.ts';
 import { journalctlArguments, journalRecord } from '../formats/journalctl.ts';
 import { failCall } from '../supervisor/socket-call.ts';
+import { limitMs } from './limits.ts';
 import { shortenLine, TOTAL_BYTES_AT_MOST } from './log-tail.ts';
-
-const TIMEOUT_MS = 8_000;
+import { patienceWith } from './still-working.ts';
 
 export async function pageOfJournal(unit: string, request: LogPageRequest): Promise<LogPage> {
   const words = ['--quiet', '--unit', unit, ...journalctlArguments(request)];
   const child = spawn('journalctl', words, {
     stdio: ['ignore', 'pipe', 'pipe'],
     env: { ...process.env, LC_ALL: 'C.UTF-8' },
-    timeout: TIMEOUT_MS,
-    killSignal: 'SIGKILL',
   });
+  const lines = createInterface({ input: child.stdout });
+  const patience = patienceWith([child.pid], limitMs.answer, () => {
+    child.kill('SIGKILL');
+    lines.close();
+  });
+  child.stdout.on('data', patience.progress);
   let said = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
     said = (said + text).slice(-400);
@@ -25,10 +29,12 @@ export async function pageOfJournal(unit: string, request: LogPageRequest): Prom
     child.once('close', (code, signal) => resolve(code === 0 || signal !== null ? null : `exit code ${code}`));
   });
   const page = new PageInTheMaking(request);
-  for await (const line of createInterface({ input: child.stdout })) if (!page.take(line)) break;
+  for await (const line of lines) if (!page.take(line)) break;
   const isFull = page.isFull;
+  const hasStalled = child.killed;
+  patience.stop();
   child.kill('SIGKILL');
-  const problem = await ended;
+  const problem = hasStalled ? 'it stopped answering' : await ended;
   if (problem !== null && !isFull)
     throw failCall('failed', `journalctl could not read the log of ${unit}: ${said.trim() || problem}`);
   return page.finished();

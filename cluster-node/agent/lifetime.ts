@@ -6,9 +6,9 @@ import { type HostPlace, lingerFileOf, wantsOf } from '../contract/host-layout.t
 import type { ServiceState } from '../contract/sample.ts';
 import { isInSession, killsAtLogout, logindQuestion } from '../formats/logind.ts';
 import { within } from './bounded.ts';
+import { limitMs } from './limits.ts';
 
 const ASK_AGAIN_AFTER_MS = 60_000;
-const LOGIND_TIMEOUT_MS = 5_000;
 /** A sample waits this long for logind. A later one has the answer. */
 const SAMPLE_WAITS_MS = 200;
 
@@ -49,7 +49,7 @@ export function cgroupsOf(pid: number | 'self'): Promise<string> {
 
 function askLogind(user: string): Promise<boolean> {
   return new Promise((resolve) => {
-    execFile('busctl', logindQuestion, { timeout: LOGIND_TIMEOUT_MS, killSignal: 'SIGKILL' }, (_error, stdout) =>
+    execFile('busctl', logindQuestion, { timeout: limitMs.answer, killSignal: 'SIGKILL' }, (_error, stdout) =>
       resolve(killsAtLogout(stdout, user) === true),
     );
   });

@@ -1,7 +1,6 @@
 /** Pausing nodes. The pause is held by a process of its own (supervisor/pause-holder.ts), which outlives this agent. */
 import { formatDuration } from '../contract/wording.ts';
 import { spawn } from 'node:child_process';
-import { setTimeout as delay } from 'node:timers/promises';
 import { type ActiveFault, type FaultLease, LONGEST_PAUSE_MS } from '../contract/fault.ts';
 import { inheritedEnvironment } from '../supervisor/launch.ts';
 import { findPause, NOT_NOTED_EXIT_CODE, pauseArguments } from '../supervisor/pause-holder.ts';
@@ -9,13 +8,17 @@ import { endAbandonedPause, type HeldPause, uptimeMs } from '../supervisor/pause
 import { identify, isAlive, isStopped, type ProcessIdentity, signalProcess } from '../supervisor/process-identity.ts';
 import { findNode } from '../supervisor/run-records.ts';
 import { type CallFailedError, failCall } from '../supervisor/socket-call.ts';
+import { limitMs } from './limits.ts';
 import type { NodeFolder } from './node-folders.ts';
 import { serviceOf } from './service.ts';
+import { pollUntil } from './still-working.ts';
 
-/** A busy host may be slow to start a process. */
-const BEGUN_WITHIN_MS = 5_000;
-const ENDED_WITHIN_MS = 2_000;
-const POLL_MS = 10;
+/** From SIGTERM to SIGKILL. */
+const HOLDER_GRACE_MS = 2000;
+const HOLDER_ENDS = new Map<number | null, string>([
+  [0, 'the time of the pause was over before it stood still'],
+  [NOT_NOTED_EXIT_CODE, 'the pause cannot be noted in its folder'],
+]);
 const WHAT_TO_CHECK = 'see whether its host is short of disk space, memory or processor time, then try again';
 
 /** Resolves when the node is paused. Otherwise throws CallFailedError and leaves no pause holder behind. */
@@ -52,24 +55,18 @@ async function holdIn(nodeId: string, node: ProcessIdentity, words: readonly str
     detached: true,
   });
   holder.unref();
-  let why: string | null = null;
+  let why = null as string | null;
   holder.once('error', (error) => (why = `the process that would end the pause cannot be started: ${error.message}`));
   holder.once('exit', (code, signal) => {
-    const isNotNoted = code === NOT_NOTED_EXIT_CODE;
-    why ??= isNotNoted
-      ? 'the pause cannot be noted in its folder'
-      : `the process that holds the pause ended with ${signal ?? code}`;
+    why ??= HOLDER_ENDS.get(code) ?? `the process that holds the pause ended with ${signal ?? code}`;
   });
-  const deadline = performance.now() + BEGUN_WITHIN_MS;
-  while (!isStopped(node)) {
-    if (why === null && performance.now() > deadline) {
-      // The holder first resumes the node if it has paused it meanwhile.
-      holder.kill('SIGTERM');
-      why = `it does not stand still after ${formatDuration(BEGUN_WITHIN_MS)}`;
-    }
-    if (why !== null) throw failCall('failed', `node ${nodeId} is not paused: ${why}`, WHAT_TO_CHECK);
-    await delay(POLL_MS);
-  }
+  const beganAtMs = performance.now();
+  const hasEnded = await pollUntil(() => why !== null || isStopped(node), limitMs.answer, [holder.pid, node.pid]);
+  if (hasEnded && why === null) return;
+  // The holder first resumes the node if it has paused it meanwhile.
+  holder.kill('SIGTERM');
+  why ??= `it does not stand still after ${formatDuration(performance.now() - beganAtMs)}`;
+  throw failCall('failed', `node ${nodeId} is not paused: ${why}`, WHAT_TO_CHECK);
 }
 
 /** The pause of this node; null: it is not paused by Synod. */
@@ -92,23 +89,18 @@ export async function endPause(folder: NodeFolder, faultId?: string): Promise<bo
   const held = node && findPause(node);
   if (!held || (faultId !== undefined && held.faultId !== faultId)) return false;
   signalProcess(held.holder, 'SIGTERM');
-  await waitWhile(() => isAlive(held.holder));
+  await pollUntil(() => !isAlive(held.holder), HOLDER_GRACE_MS);
   // The holder resumes the node before it exits, unless it is stuck.
   signalProcess(held.holder, 'SIGKILL');
   signalProcess(held.node, 'SIGCONT');
-  await waitWhile(() => isStopped(held.node));
+  await pollUntil(() => !isStopped(held.node), limitMs.answer);
   return true;
-}
-
-async function waitWhile(ask: () => boolean): Promise<void> {
-  const deadline = performance.now() + ENDED_WITHIN_MS;
-  while (ask() && performance.now() < deadline) await delay(POLL_MS);
 }
 
 /** Ends a pause whose holder has died. If systemd runs the node, its watchdog does that instead. */
 async function endAbandoned(folder: NodeFolder): Promise<HeldPause | null> {
   const pause = folder.keeper === 'supervisor' ? await endAbandonedPause(folder.nodeDir) : null;
-  if (pause) await waitWhile(() => isStopped(pause.node));
+  if (pause) await pollUntil(() => !isStopped(pause.node), limitMs.answer);
   return pause;
 }
 

@@ -9,13 +9,13 @@ import { dirname, join, relative, sep } from 'node:path';
 import { dataDirOn, type HostPlace, type NodePlace, type NodeUnit } from '../contract/host-layout.ts';
 import { findNode, findRecorded } from '../supervisor/run-records.ts';
 import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
+import { limitMs } from './limits.ts';
 import { type NodeFolder, openNodeFolder } from './node-folders.ts';
 import { endPacketFaults } from './packets/packet-faults.ts';
 import { serviceOf } from './service.ts';
 import { runSystemctl } from './systemctl.ts';
 
 const REMOVING_PREFIX = '.removing-';
-const SYSTEMCTL_TIMEOUT_MS = 10_000;
 
 export interface RemoveRequest {
   readonly place: HostPlace;
@@ -95,8 +95,7 @@ async function assertStopped(folder: NodeFolder): Promise<void> {
 /** Done first: the next boot must not start a half-removed node. */
 async function removeUnit({ scope, name, path }: NodeUnit): Promise<void> {
   if (!existsSync(path)) return;
-  const systemctl = (...words: readonly string[]) =>
-    runSystemctl({ scope, arguments: words, timeoutMs: SYSTEMCTL_TIMEOUT_MS });
+  const systemctl = (...words: readonly string[]) => runSystemctl({ scope, arguments: words, timeoutMs: limitMs.disk });
   try {
     await systemctl('disable', name);
   } catch (error) {

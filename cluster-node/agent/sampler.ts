@@ -14,17 +14,16 @@ import { askNode } from './ask-node.ts';
 import { downtimeOf } from './faults.ts';
 import { HostSampler } from './host/host-sampler.ts';
 import { Lifetimes } from './lifetime.ts';
+import { limitMs } from './limits.ts';
 import { type FoundFolder, listNodeFolders, type NodeFolder } from './node-folders.ts';
 import type { Outbox } from './outbox.ts';
 import { notedPacketFaults, sweepPacketFaults } from './packets/packet-faults.ts';
 import { pauseOfProcess } from './pauses.ts';
 import { stateOfFound } from './service.ts';
-import { cpuSecondsOf } from './still-working.ts';
+import { cpuSecondsOf, takeSlowWait } from './still-working.ts';
 
-const NODE_TIMEOUT_MS = 700;
-const FOLDERS_TIMEOUT_MS = 300;
 /** Longer than the supervisor's timeout, so anything that hangs beyond it is the disk. */
-const STATE_TIMEOUT_MS = 800;
+const STATE_TIMEOUT_MS = limitMs.answerInSample + 150;
 
 /** How far a node's events have been sent. */
 interface EventCursor {
@@ -80,7 +79,7 @@ export class Sampler {
   }
 
   async #round(): Promise<void> {
-    this.#folders = await within(this.#listFolders(), FOLDERS_TIMEOUT_MS, this.#folders).catch((error) => {
+    this.#folders = await within(this.#listFolders(), limitMs.diskInSample, this.#folders).catch((error) => {
       // The host's figures matter most when its disk is failing.
       this.#options.log(`the node folders could not be listed: ${String(error)}`);
       return this.#folders;
@@ -93,14 +92,15 @@ export class Sampler {
       Promise.all(this.#folders.map((found) => this.#sampleNode(found))),
       ...usable.map((folder) => this.#pushEvents(folder)),
     ]);
-    if (this.#options.outbox.offer({ kind: 'sample', sample: { capturedAtUnixMs, host, nodes } }))
+    const sample = { capturedAtUnixMs, host, nodes };
+    if (this.#options.outbox.offer({ kind: 'sample', sample, ...(takeSlowWait() && { waitsForSlowWork: true }) }))
       this.#host.given(host);
   }
 
   async #pushEvents(folder: NodeFolder): Promise<void> {
     const { nodeId } = folder;
     const params = this.#cursors.get(nodeId) ?? { boot: null, afterSequence: 0 };
-    const news = await askNode(folder, { call: 'events', params, timeoutMs: NODE_TIMEOUT_MS }).catch(() => null);
+    const news = await askNode(folder, { call: 'events', params, timeoutMs: limitMs.answerInSample }).catch(() => null);
     const last = news?.events.at(-1);
     if (!news || !last) return;
     // Dropped events are asked for again in the next round.
@@ -117,7 +117,7 @@ export class Sampler {
         downtime: [],
       }),
       folder &&
-        askNode(folder, { call: 'sample', params: {}, timeoutMs: NODE_TIMEOUT_MS }).catch((error: unknown) => {
+        askNode(folder, { call: 'sample', params: {}, timeoutMs: limitMs.answerInSample }).catch((error: unknown) => {
           if (error instanceof CallFailedError) refusal = error.callError;
           return null;
         }),

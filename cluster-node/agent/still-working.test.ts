@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { afterEach, expect, it } from 'vitest';
-import { isStillWorking } from './still-working.ts';
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
+import { isStillWorking, patienceWith, takeSlowWait } from './still-working.ts';
 
 let child: ChildProcess | null = null;
 afterEach(() => child?.kill('SIGKILL'));
@@ -20,4 +20,17 @@ it('sees that a process works', async () => expect(await turnsOut(start('for (;;
 it('sees that a process stands still, or is gone', async () => {
   expect(await turnsOut(start('setInterval(() => {}, 100_000)'), false)).toBe(true);
   expect(await isStillWorking(2 ** 22 + 1, 1)).toBe(false);
+});
+
+it('waits longer for a process that runs than for one that is gone, and says so once', () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const ended: string[] = [];
+  patienceWith([2 ** 22 + 1], 1000, () => ended.push('gone'));
+  // This process runs while it reads its own state.
+  patienceWith([process.pid], 1000, () => ended.push('running'));
+  vi.advanceTimersByTime(10_000);
+  expect([ended, takeSlowWait(), takeSlowWait()]).toEqual([['gone'], true, false]);
+  vi.advanceTimersByTime(600_000);
+  expect(ended).toEqual(['gone', 'running']);
 });

@@ -1,15 +1,51 @@
-/** Tells a busy process from a stalled one by the CPU time that it uses (proc(5), `stat`). */
+/** Tells a busy process from a stalled one by its state and its CPU time (proc(5), `stat`). */
 import { setTimeout as pause } from 'node:timers/promises';
+import { Patience } from '../basics/patience.ts';
 import { readProc } from '../metrics/read-proc.ts';
+import { parseProcessStat } from '../supervisor/process-identity.ts';
 
 /** A tick is 10 ms on every Linux (sysconf(3), _SC_CLK_TCK); an idle process uses none. */
 const BUSY_TICKS = 2;
+const POLL_MS = 10;
 
 /** Whether the process used processor time during the next `forMs` milliseconds; false where that cannot be seen. */
 export async function isStillWorking(pid: number, forMs: number): Promise<boolean> {
   const before = cpuTicksOf(pid);
   await pause(forMs);
   return cpuTicksOf(pid) - before >= BUSY_TICKS;
+}
+
+type Pids = readonly (number | undefined)[];
+
+let hasStretched = false;
+
+/** A wait that is stretched while one of these processes runs, or waits for a CPU or for a page of its disk. */
+export function patienceWith(pids: Pids, limitMs: number, onEnd: () => void): Patience {
+  const isSlow = () => {
+    const isOneSlow = pids.some((pid) => ['R', 'D'].includes(parseProcessStat(readProc(`${pid}/stat`))?.state ?? ''));
+    hasStretched ||= isOneSlow;
+    return isOneSlow;
+  };
+  return new Patience(limitMs, onEnd, { isSlow });
+}
+
+/** Whether a wait was stretched since the last call. */
+export function takeSlowWait(): boolean {
+  const was = hasStretched;
+  hasStretched = false;
+  return was;
+}
+
+/** Asks until `isDone`. False if the patience with these processes ends first. */
+export async function pollUntil(isDone: () => boolean, limitMs: number, pids: Pids = []): Promise<boolean> {
+  const late = new AbortController();
+  const patience = patienceWith(pids, limitMs, () => late.abort());
+  try {
+    for (; !isDone(); await pause(POLL_MS)) if (late.signal.aborted) return false;
+    return true;
+  } finally {
+    patience.stop();
+  }
 }
 
 /** Rounded down to a tenth, so that timers alone rarely change it. null: unknown. */

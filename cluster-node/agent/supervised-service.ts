@@ -24,22 +24,15 @@ import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
 import { ALREADY_SUPERVISED_EXIT_CODE } from '../supervisor/supervise.ts';
 import { lookAtAdmin, STILL_READING, unknownState } from './answering.ts';
 import { cgroupsOf } from './lifetime.ts';
+import { limitMs } from './limits.ts';
 import { pageOfLogFile } from './log-file-pages.ts';
 import { tailLogFile } from './log-tail.ts';
 import type { SupervisedFolder } from './node-folders.ts';
 import type { NodeService } from './node-service.ts';
-import { isStillWorking } from './still-working.ts';
+import { isStillWorking, pollUntil } from './still-working.ts';
 import { runSystemctl } from './systemctl.ts';
 import { failureInWords } from '../recorder/last-run.ts';
 
-/** While a node starts, when a late answer is asked for again. */
-const STATUS_TIMEOUT_MS = 500;
-/** Timeout before a change: a supervisor on a busy host may answer late. */
-const ASK_TIMEOUT_MS = 5_000;
-/** Longer than the supervisor's grace from SIGTERM to SIGKILL. */
-const STOP_TIMEOUT_MS = 15_000;
-const START_TIMEOUT_MS = 20_000;
-const UNIT_TIMEOUT_MS = 5_000;
 const WORKING_FOR_MS = 500;
 const POLL_MS = 25;
 const REASON_LINES = 12;
@@ -67,7 +60,7 @@ async function askIfThere<C extends SupervisorCall>(folder: SupervisedFolder, ca
   }
 }
 
-async function serviceState(folder: SupervisedFolder, timeoutMs = ASK_TIMEOUT_MS): Promise<ServiceState> {
+async function serviceState(folder: SupervisedFolder, timeoutMs = limitMs.answer): Promise<ServiceState> {
   try {
     const status = await askIfThere(folder, 'status', timeoutMs);
     if (status?.triedAfter?.systemError && (await lookAtAdmin(folder))?.starting !== null) {
@@ -106,8 +99,8 @@ function isFailing({ state, isFailing }: SupervisorStatus): boolean {
 }
 
 async function startNode(folder: SupervisedFolder): Promise<ServiceState> {
-  const status = await askIfThere(folder, 'status', ASK_TIMEOUT_MS);
-  if (status && isFailing(status)) await askSupervisor(folder.supervisorSocket, 'restart', STOP_TIMEOUT_MS);
+  const status = await askIfThere(folder, 'status', limitMs.answer);
+  if (status && isFailing(status)) await askSupervisor(folder.supervisorSocket, 'restart', limitMs.stop);
   return waitUntilAnswering(folder, status ? () => SUPERVISOR_LEFT : await startSupervisor(folder));
 }
 
@@ -119,7 +112,7 @@ async function runsBesideUnit({ userUnit, nodeDir }: SupervisedFolder): Promise<
 
 async function restartNode(folder: SupervisedFolder): Promise<ServiceState> {
   if (await runsBesideUnit(folder)) await stopNode(folder);
-  const restarted = await askIfThere(folder, 'restart', STOP_TIMEOUT_MS);
+  const restarted = await askIfThere(folder, 'restart', limitMs.stop);
   return waitUntilAnswering(folder, restarted ? () => SUPERVISOR_LEFT : await startSupervisor(folder));
 }
 
@@ -135,7 +128,7 @@ async function startSupervisor(folder: SupervisedFolder): Promise<() => string |
 async function startUserUnit({ userUnit, logPath }: SupervisedFolder): Promise<boolean> {
   if (userUnit === null) return false;
   const ask = (words: readonly string[]) =>
-    runSystemctl({ scope: 'user', arguments: words, timeoutMs: UNIT_TIMEOUT_MS });
+    runSystemctl({ scope: 'user', arguments: words, timeoutMs: limitMs.answer });
   try {
     // Clear the unit's failure count, since an operator requested this start.
     await ask(['reset-failed', userUnit]).catch(() => '');
@@ -181,10 +174,10 @@ async function waitUntilAnswering(
   folder: SupervisedFolder,
   whyNoSupervisor: () => string | null,
 ): Promise<ServiceState> {
-  const deadline = performance.now() + START_TIMEOUT_MS;
+  const deadline = performance.now() + limitMs.start;
   let firstPid: number | undefined;
   for (;;) {
-    const status = await askIfThere(folder, 'status', STATUS_TIMEOUT_MS).catch(lateAsUnknown);
+    const status = await askIfThere(folder, 'status', limitMs.answerInSample).catch(lateAsUnknown);
     firstPid ??= status?.node?.pid;
     if (status && isFailing(status))
       throw await startFailure(folder, status.reason ?? 'for an unknown reason', {
@@ -202,7 +195,7 @@ async function waitUntilAnswering(
       const pid = status?.state === 'running' ? status.node?.pid : undefined;
       if (status && pid !== undefined && pid === firstPid && (await isStillWorking(pid, WORKING_FOR_MS)))
         return { ...stateOfStatus(folder, status), reason: STILL_READING };
-      const waited = `it did not answer on ${folder.adminSocket} within ${formatDuration(START_TIMEOUT_MS)}`;
+      const waited = `it did not answer on ${folder.adminSocket} within ${formatDuration(limitMs.start)}`;
       throw await startFailure(folder, status?.reason ? `${waited}; ${status.reason}` : waited, {
         kind: 'timeout',
         exitReason: status?.exitReason,
@@ -226,10 +219,10 @@ async function startFailure(
 }
 
 async function stopNode(folder: SupervisedFolder): Promise<ServiceState> {
-  const status = await askIfThere(folder, 'status', ASK_TIMEOUT_MS);
+  const status = await askIfThere(folder, 'status', limitMs.answer);
   const supervisor = status ? identify(status.supervisorPid) : await findRecorded(folder.nodeDir, 'supervisor');
-  await askIfThere(folder, 'stop', STOP_TIMEOUT_MS);
-  if (supervisor && !(await endsWithin(supervisor, STOP_TIMEOUT_MS))) {
+  await askIfThere(folder, 'stop', limitMs.stop);
+  if (supervisor && !(await endsWithin(supervisor, limitMs.stop))) {
     throw failCall(
       'timeout',
       `the supervisor (pid ${supervisor.pid}) of ${folder.nodeId} did not end; ask again for its state`,
@@ -243,23 +236,18 @@ async function stopNode(folder: SupervisedFolder): Promise<ServiceState> {
 
 async function endProcess(folder: SupervisedFolder, node: ProcessIdentity): Promise<void> {
   signalProcess(node, 'SIGTERM');
-  if (await endsWithin(node, 5_000)) return;
+  if (await pollUntil(() => !isAlive(node), limitMs.answer)) return;
   signalProcess(node, 'SIGKILL');
-  if (await endsWithin(node, 5_000)) return;
+  if (await endsWithin(node, limitMs.answer)) return;
   throw failCall('timeout', `node ${folder.nodeId} (pid ${node.pid}) outlives SIGKILL: its disk may hang`);
 }
 
-async function endsWithin(process: ProcessIdentity, timeoutMs: number): Promise<boolean> {
-  const deadline = performance.now() + timeoutMs;
-  while (isAlive(process)) {
-    if (performance.now() > deadline) return false;
-    await pause(POLL_MS);
-  }
-  return true;
+function endsWithin(process: ProcessIdentity, timeoutMs: number): Promise<boolean> {
+  return pollUntil(() => !isAlive(process), timeoutMs, [process.pid]);
 }
 
 async function killNode(folder: SupervisedFolder): Promise<{ killedPid: number }> {
-  const killed = await askIfThere(folder, 'kill', ASK_TIMEOUT_MS);
+  const killed = await askIfThere(folder, 'kill', limitMs.answer);
   if (killed) return killed;
   const node = await findNode(folder.nodeDir);
   if (!node || !signalProcess(node, 'SIGKILL')) {

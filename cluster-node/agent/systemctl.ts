@@ -2,8 +2,11 @@
 import { formatDuration } from '../contract/wording.ts';
 import { execFile } from 'node:child_process';
 import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
+import { limitMs } from './limits.ts';
+import { patienceWith } from './still-working.ts';
 
 const OUTPUT_BYTES_AT_MOST = 8 << 20;
+const SYSTEMD_PID = 1;
 const STDERR_CHARACTERS = 400;
 
 export interface SystemctlCall {
@@ -21,16 +24,17 @@ export function runSystemctl(call: SystemctlCall): Promise<string> {
   const words = call.scope === 'user' ? ['--user', ...call.arguments] : call.arguments;
   const command = ['systemctl', ...words].join(' ');
   const options = {
-    timeout: call.timeoutMs,
-    killSignal: 'SIGKILL',
     maxBuffer: OUTPUT_BYTES_AT_MOST,
     env: { ...process.env, LC_ALL: 'C.UTF-8', SYSTEMD_COLORS: '0', XDG_RUNTIME_DIR: runtimeDir() },
   } as const;
   return new Promise((resolve, reject) => {
-    execFile('systemctl', words, options, (error, stdout, stderr) => {
+    const child = execFile('systemctl', words, options, (error, stdout, stderr) => {
+      patience.stop();
       if (error === null) return resolve(stdout);
       reject(error.killed === true ? tooLate(command, call.timeoutMs) : toolFailure(command, error, stderr));
     });
+    const working = call.timeoutMs > limitMs.answerInSample ? [child.pid, SYSTEMD_PID] : [];
+    const patience = patienceWith(working, call.timeoutMs, () => child.kill('SIGKILL'));
   });
 }
 

@@ -12,6 +12,7 @@ import { identify, isAlive, type ProcessIdentity, signalProcess } from '../super
 import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
 import { lookAtAdmin, STILL_READING, unknownState } from './answering.ts';
 import { pageOfJournal, tailJournal } from './journal-pages.ts';
+import { limitMs } from './limits.ts';
 import type { UnitFolder } from './node-folders.ts';
 import type { NodeService } from './node-service.ts';
 import { isStillWorking } from './still-working.ts';
@@ -22,10 +23,6 @@ import { lastExitIn } from './logged-exits.ts';
 import { failureInWords } from '../recorder/last-run.ts';
 import { NEXT_TRY_MS } from '../supervisor/restart-policy.ts';
 
-const ASK_TIMEOUT_MS = 5_000;
-/** Longer than the unit's TimeoutStopSec, after which systemd kills. */
-const STOP_TIMEOUT_MS = 15_000;
-const START_TIMEOUT_MS = 20_000;
 /** A node counts as failing once systemd has restarted it this many times since the start request. */
 const FAILING_RESTARTS = 3;
 const WORKING_FOR_MS = 500;
@@ -65,7 +62,7 @@ const running = new Map<string, SeenRunning>();
 /** Units last seen between two tries. systemd forgets how a run ended as soon as it starts the next. */
 const failing = new Map<string, Omit<SeenRunning, 'process'>>();
 
-async function serviceState(folder: UnitFolder, timeoutMs = ASK_TIMEOUT_MS): Promise<ServiceState> {
+async function serviceState(folder: UnitFolder, timeoutMs = limitMs.answer): Promise<ServiceState> {
   const known = running.get(folder.unit);
   if (known && performance.now() - known.atMs < ASK_OF_RUNNING_EVERY_MS && isAlive(known.process)) return known.state;
   running.delete(folder.unit);
@@ -130,14 +127,14 @@ async function whyTriedAgain(folder: UnitFolder, status: UnitStatus): Promise<Pa
 }
 
 async function startNode(folder: UnitFolder): Promise<ServiceState> {
-  const before = await showUnit(folder, ASK_TIMEOUT_MS);
+  const before = await showUnit(folder, limitMs.answer);
   await takeUpAgain(folder, before);
   await ask('start', folder);
   return waitUntilAnswering(folder, { restarts: before.state === 'running' ? before.restarts : 0, endedLife: null });
 }
 
 async function restartNode(folder: UnitFolder): Promise<ServiceState> {
-  const before = await showUnit(folder, ASK_TIMEOUT_MS);
+  const before = await showUnit(folder, limitMs.answer);
   await takeUpAgain(folder, before);
   await ask('restart', folder);
   return waitUntilAnswering(folder, { restarts: 0, endedLife: before.invocation || null });
@@ -153,7 +150,7 @@ async function takeUpAgain(folder: UnitFolder, { state }: UnitStatus): Promise<v
 async function ask(verb: 'start' | 'restart' | 'reset-failed', { unit }: UnitFolder): Promise<void> {
   running.delete(unit);
   const words = verb === 'reset-failed' ? [verb, unit] : [verb, '--no-block', unit];
-  await systemctl(words, ASK_TIMEOUT_MS);
+  await systemctl(words, limitMs.answer);
 }
 
 interface Before {
@@ -163,10 +160,10 @@ interface Before {
 }
 
 async function waitUntilAnswering(folder: UnitFolder, before: Before): Promise<ServiceState> {
-  const deadline = performance.now() + START_TIMEOUT_MS;
+  const deadline = performance.now() + limitMs.start;
   let firstPid: number | null = null;
   for (;;) {
-    const status = await showUnit(folder, ASK_TIMEOUT_MS);
+    const status = await showUnit(folder, limitMs.answer);
     const { state, mainPid, invocation } = status;
     const isNewLife = invocation !== '' && invocation !== before.endedLife;
     const failedAgain = state === 'restarting' && status.restarts - before.restarts >= FAILING_RESTARTS;
@@ -185,7 +182,7 @@ async function waitUntilAnswering(folder: UnitFolder, before: Before): Promise<S
       // A long log takes time to read; the admin socket opens only afterwards.
       if (mainPid !== null && mainPid === firstPid && (await isStillWorking(mainPid, WORKING_FOR_MS)))
         return { ...running, reason: STILL_READING };
-      const waited = `it did not answer on ${folder.adminSocket} within ${formatDuration(START_TIMEOUT_MS)}`;
+      const waited = `it did not answer on ${folder.adminSocket} within ${formatDuration(limitMs.start)}`;
       throw await startFailure(folder, status.reason ? `${waited}; ${status.reason}` : waited, {
         kind: 'timeout',
         exitReason: status.exitReason,
@@ -221,16 +218,16 @@ async function startFailure(folder: UnitFolder, why: string, facts: Pick<CallErr
 
 async function stopNode(folder: UnitFolder): Promise<ServiceState> {
   const { unit } = folder;
-  if ((await showUnit(folder, ASK_TIMEOUT_MS)).state !== 'absent') {
-    await systemctl(['stop', unit], STOP_TIMEOUT_MS);
+  if ((await showUnit(folder, limitMs.answer)).state !== 'absent') {
+    await systemctl(['stop', unit], limitMs.stop);
     // The stop was requested, so do not leave the unit marked as failed.
-    if ((await showUnit(folder, ASK_TIMEOUT_MS)).state === 'failed') await ask('reset-failed', folder);
+    if ((await showUnit(folder, limitMs.answer)).state === 'failed') await ask('reset-failed', folder);
   }
   return serviceState(folder);
 }
 
 async function killNode(folder: UnitFolder): Promise<{ killedPid: number }> {
-  const { mainPid } = await showUnit(folder, ASK_TIMEOUT_MS);
+  const { mainPid } = await showUnit(folder, limitMs.answer);
   const node = mainPid === null ? null : identify(mainPid);
   if (!node || !signalProcess(node, 'SIGKILL')) {
     throw failCall('notRunning', `node ${folder.nodeId} is not running`, 'start it first');

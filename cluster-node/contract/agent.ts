@@ -126,7 +126,12 @@ export const agentMessageSchema = z.discriminatedUnion('kind', [
     z.object({ kind: z.literal('reply'), id: z.number().int(), ok: z.literal(true), result: z.unknown() }),
     z.object({ kind: z.literal('reply'), id: z.number().int(), ok: z.literal(false), error: callErrorSchema }),
   ]),
-  z.object({ kind: z.literal('sample'), sample: sampleSchema }),
+  z.object({
+    kind: z.literal('sample'),
+    sample: sampleSchema,
+    /** The agent has stretched a wait since the last sample, so its answers may be late. */
+    waitsForSlowWork: z.boolean().optional(),
+  }),
   z.object({ kind: z.literal('nodeEvents'), nodeId: z.string(), boot: z.number(), events: z.array(nodeEventSchema) }),
 ]);
 export type AgentMessage = z.infer<typeof agentMessageSchema>;

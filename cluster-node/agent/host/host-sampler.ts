@@ -14,11 +14,11 @@ import { readHardware } from '../../hardware/hardware.ts';
 import * as proc from '../../metrics/proc.ts';
 import * as rates from '../../metrics/rates.ts';
 import { readProc } from '../../metrics/read-proc.ts';
+import { limitMs } from '../limits.ts';
 import { SlowReader } from './slow-reader.ts';
 import { readDrives } from '../../hardware/smart-reader.ts';
 import { DRIVES_EVERY_MS } from '../../contract/host-report.ts';
 
-const DISK_TIMEOUT_MS = 300;
 const HARDWARE_EVERY_MS = 10_000;
 const MOST_DISKS = 12;
 
@@ -91,7 +91,7 @@ export class HostSampler {
   }
 
   async #sampleDisks(before: Reading | null, now: Reading): Promise<DiskSample[]> {
-    const watched = await within(this.#findMounts(), DISK_TIMEOUT_MS, []);
+    const watched = await within(this.#findMounts(), limitMs.diskInSample, []);
     const elapsedMs = now.atMs - (before?.atMs ?? now.atMs);
     return Promise.all(
       watched.map(async ({ mount, holdsData }) => {
@@ -121,7 +121,7 @@ export class HostSampler {
       ask = singleFlight(() => spaceOf(mountPoint));
       this.#spaces.set(mountPoint, ask);
     }
-    return within(ask(), DISK_TIMEOUT_MS, null).catch(() => null);
+    return within(ask(), limitMs.diskInSample, null).catch(() => null);
   }
 }
 

@@ -87,6 +87,7 @@ export class AgentLink {
   #over = false;
   #greeted = false;
   #hasSampled = false;
+  #waitsForSlowWork = false;
   #nextId = 1;
   #stderr = '';
   #watchdog: Patience;
@@ -155,6 +156,7 @@ export class AgentLink {
         return this.#end('badAnswer', 'the agent greeted twice');
       case 'sample':
         this.#hasSampled = true;
+        this.#waitsForSlowWork = message.waitsForSlowWork ?? false;
         return this.#options.onSample(message);
       case 'nodeEvents':
         return this.#options.onNodeEvents(message);
@@ -201,7 +203,8 @@ export class AgentLink {
         this.#pending.delete(id);
         reject(request.fail('timeout', `no answer within ${formatDuration(request.timeoutMs)}`));
       };
-      const patience = new Patience(request.timeoutMs, onLate, { isSlow: () => longReads.has(request.name) });
+      const isSlow = () => this.#waitsForSlowWork || longReads.has(request.name);
+      const patience = new Patience(request.timeoutMs, onLate, { isSlow });
       this.#pending.set(id, {
         patience,
         fail: request.fail,
