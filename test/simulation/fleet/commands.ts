@@ -3,9 +3,10 @@ import type { Random } from '../../../cluster-node/basics/random.ts';
 import type { Offer } from '../../../electron/contract/actions.ts';
 import { type Backup, deleteSetAside, recover, restore, undoRestore } from './data-orders.ts';
 import { OPENINGS, type Opening } from './openings.ts';
-import type { Order } from './order.ts';
+import type { Order, Seat } from './order.ts';
 import * as order from './orders.ts';
 import * as setting from './setting-orders.ts';
+import type { World } from './world.ts';
 
 export interface Theme {
   readonly opening?: Opening | undefined;
@@ -152,7 +153,15 @@ export function narrowed(theme: Theme, random: Random): Theme {
   return { ...theme, commands: random.shuffled(theme.commands).slice(0, random.integer(2, 3)) };
 }
 
-export function drawCommand(theme: Theme, choice: Choice): Order {
-  const { random } = choice;
+export function drawCommand(
+  theme: Theme,
+  { found, hosts, offers }: Seat,
+  { world, backup, random = world.random }: { world: World; backup: Backup; random?: Random },
+): Order {
+  if (!found?.nodes.length) return order.look;
+  const node = random.pick(found.nodes);
+  const { name: host = '', address = '' } = hosts.find(({ hostId }) => hostId === node.hostId) ?? {};
+  const freeHost = hosts.find(({ nodeIds }) => nodeIds.length === 0)?.name ?? host;
+  const choice = { random, node, host, freeHost, otherAddress: world.otherAddressOf(address), offers, backup };
   return random.pick((random.chance(OFF_THEME_CHANCE) ? random.pick(THEMES) : theme).commands)(choice);
 }

@@ -11,6 +11,7 @@ import { refuseOutdated } from '../../../electron/engine/changes/consent.ts';
 import { beginChange } from '../../../electron/engine/changes/runner.ts';
 import { obstacleTo } from '../../../electron/engine/changes/stop-obstacles.ts';
 import { checkStop, type Stopping, stopVoter } from '../../../electron/engine/changes/stop-voter.ts';
+import { WorkWatch } from '../../../electron/engine/changes/work-watch.ts';
 import { emptiedMembers } from '../../../electron/engine/provision/plan/emptied-hosts.ts';
 import { accountOf } from '../../../electron/engine/provision/recovery/account.ts';
 import { refuseReturned } from '../../../electron/engine/provision/recovery/majority-lost.ts';
@@ -77,5 +78,6 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
   lossDatedTooLate: () => [
     swap(accountOf, (real) => (facts) => ({ ...real(facts), knownUntilUnixMs: facts.status.nowUnixMs })),
   ],
+  progressIgnored: () => [swapProperty(WorkWatch.prototype, 'hasProgressed', () => false)],
   leasesOutliveRestore: () => [swapProperty(ClientPort.prototype, 'takenBackTo', 0)],
 };

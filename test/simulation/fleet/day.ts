@@ -233,14 +233,8 @@ export class Day {
     return remedies.flatMap((remedy) => orderFor(remedy, { cluster, hosts, backup: this.#backup }) ?? []);
   }
 
-  #draw({ found, hosts, offers }: Seat): Order {
-    const { random } = this.#world;
-    if (!found?.nodes.length) return order.look;
-    const node = random.pick(found.nodes);
-    const { name: host = '', address = '' } = hosts.find(({ hostId }) => hostId === node.hostId) ?? {};
-    const otherAddress = this.#world.otherAddressOf(address);
-    const freeHost = hosts.find(({ nodeIds }) => nodeIds.length === 0)?.name ?? host;
-    return drawCommand(this.#habits, { random, node, host, freeHost, otherAddress, offers, backup: this.#backup });
+  #draw(seat: Seat): Order {
+    return drawCommand(this.#habits, seat, { world: this.#world, backup: this.#backup });
   }
 
   #mishaps(): Mishaps {

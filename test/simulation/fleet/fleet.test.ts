@@ -3,8 +3,8 @@ import { type FleetOutcome, type FleetSeeds, startFleetSeeds } from './fleet-see
 
 /** Nothing here waits for real time, so this only ends a simulation that hangs. */
 const WITHIN_MS = 900_000;
-/** One seed of each theme. */
-const SAMPLE = { seed: 1, count: 7, hasTrace: true };
+/** One seed of each theme, and a slow day. */
+const SAMPLE = { seed: 1, count: 8, hasTrace: true };
 
 let seeds: FleetSeeds;
 let outcomes: FleetOutcome[];
@@ -29,6 +29,7 @@ test('the sample kills consoles and checks writes', () => {
       'commands succeeded',
       'checks of the writes',
       'checks of the write gap',
+      'checks of a slow command',
       expect.stringMatching(/^incidents with/),
     ]),
   );

@@ -4,11 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Scheduler } from '../../../cluster-node/simulator/scheduler.ts';
 import { Checks } from './checks.ts';
-import { themeOf } from './commands.ts';
+import { type Theme, themeOf } from './commands.ts';
 import { FLEET_CONTROLS } from './controls.ts';
 import { Day } from './day.ts';
 import type { FleetJob, FleetOutcome } from './fleet-seeds.ts';
 import { stackOf } from './operator.ts';
+import { isSlowSeed, type Results, SlowDay } from './slow-day.ts';
 import { installStandIns } from './stand-ins.ts';
 import { Story } from './story.ts';
 import { currentProcess, VirtualTime } from './virtual/virtual-time.ts';
@@ -21,7 +22,21 @@ await installStandIns();
 
 export const controlNames = Object.keys(FLEET_CONTROLS);
 
-export async function simulateFleet({ seed, control, action, hasTrace }: FleetJob): Promise<FleetOutcome> {
+export async function simulateFleet(job: FleetJob): Promise<FleetOutcome> {
+  if (!isSlowSeed(job.seed)) return play(job, (world, checks, theme) => new Day(world, checks, theme));
+  let usual: Results | null = null;
+  const slowDay: MakeDay = (world, checks, theme) => {
+    const day = new SlowDay(world, checks, { theme, usual });
+    usual = day.results;
+    return day;
+  };
+  const atUsualSpeed = await play(job, slowDay);
+  return atUsualSpeed.violation === null ? play(job, slowDay) : atUsualSpeed;
+}
+
+type MakeDay = (world: World, checks: Checks, theme: Theme) => Day | SlowDay;
+
+async function play({ seed, control, action, hasTrace }: FleetJob, makeDay: MakeDay): Promise<FleetOutcome> {
   // Most errors are expected, and their stacks are costly.
   Error.stackTraceLimit = hasTrace ? 10 : 0;
   const undo = control === null ? [] : (FLEET_CONTROLS[control]?.() ?? []);
@@ -35,7 +50,7 @@ export async function simulateFleet({ seed, control, action, hasTrace }: FleetJo
   const theme = themeOf(seed, action);
   const world = new World({ scheduler, story, folder }, theme.opening?.size);
   const checks = new Checks(world);
-  const day = new Day(world, checks, theme);
+  const day = makeDay(world, checks, theme);
   let hasEnded = false;
   void day
     .play()

@@ -103,7 +103,9 @@ export class World {
         carries: () => reaches({ isReachable: true }, machine),
         asConsole: (receive) => process.run(receive),
         onCall: (name) => changingCalls.has(name) && inWorld(() => onCall({ name, host, effect: 'changes' })),
-        delayMs: (name) => (name !== null && changingCalls.has(name) ? this.#agentDelayMs() : 1),
+        delayMs: (name) =>
+          (name !== null && changingCalls.has(name) ? this.#agentDelayMs() : 1) *
+          this.nodes.world.network.slowness.line,
       }),
     );
   }
@@ -219,6 +221,9 @@ export class World {
   #fate(): Partial<Fate> | undefined {
     const { random, scheduler } = this;
     if (scheduler.nowMs < this.#slowUntilMs) return { arrivesAfterMs: this.#slowUntilMs - scheduler.nowMs };
+    const { hosts, line } = this.nodes.world.network.slowness;
+    if (hosts * line > 1)
+      return { arrivesAfterMs: random.between(1, 10) * line, answersAfterMs: random.between(1, 10) * (line + hosts) };
     if (this.#isCalm || !random.chance(this.flakiness)) return undefined;
     if (random.chance(0.3)) {
       this.#happen('a script arrives late', 'gets a script late');

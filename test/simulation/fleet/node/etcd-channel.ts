@@ -75,7 +75,8 @@ export class SimulatedEtcdChannel implements EtcdChannel {
         caller,
       );
       const answers: Uint8Array[] = [];
-      for (let next = source.next(); next !== null; next = source.next()) if (next.length > 0) answers.push(next);
+      for (let next = source.next(); next !== null; next = source.next())
+        if (next.length > 0) answers.push(Buffer.from(next));
       source.close();
       return answers;
     });
@@ -95,13 +96,14 @@ export class SimulatedEtcdChannel implements EtcdChannel {
       scheduler.after(ms, () => this.#origin.isAlive() && this.#running.delete(reject) && settle());
     if (!this.#origin.isAlive()) return promise;
     this.#running.add(reject);
-    scheduler.after(DELAY_MS, () => {
+    const delayMs = DELAY_MS * this.#world.network.slowness.line;
+    scheduler.after(delayMs, () => {
       const found = this.#connect();
       if ('code' in found)
         return after(found.afterMs, () => reject(this.#error('notSent', 'cannot connect', found.code)));
       const { process, service } = found;
       after(timeoutMs, () => reject(this.#error('timeout', `no answer within ${timeoutMs} ms`)));
-      const answer = (settle: () => void) => reaches(this.#origin, process.machine) && after(DELAY_MS, settle);
+      const answer = (settle: () => void) => reaches(this.#origin, process.machine) && after(delayMs, settle);
       if (!reaches(this.#origin, process.machine)) return;
       void process
         .whileAlive(work(service), () => this.#error('timeout', 'the connection was lost'))

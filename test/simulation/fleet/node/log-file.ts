@@ -56,6 +56,8 @@ function recordIn(line: string): DurableRecord {
 }
 
 interface LogFileParts {
+  /** A factor for the time of a sync. */
+  readonly slowness: number;
   readonly scheduler: Scheduler;
   readonly random: Random;
   readonly files: Files;
@@ -117,14 +119,17 @@ export class LogFile implements Log {
     if (this.#isSyncing || this.#isClosed || count === 0) return;
     this.#isSyncing = true;
     this.#syncBeganAtMs = scheduler.nowMs;
-    scheduler.after(Math.max(random.gap(MEAN_SYNC_MS), this.hangsUntilMs - scheduler.nowMs), () => {
-      if (this.#isClosed) return;
-      this.#isSyncing = false;
-      const upTo = content.sync(count).at(-1)?.sequence ?? 0;
-      if (!this.#save()) return onLost();
-      onDurable(upTo);
-      this.flush();
-    });
+    scheduler.after(
+      Math.max(random.gap(MEAN_SYNC_MS * this.#parts.slowness), this.hangsUntilMs - scheduler.nowMs),
+      () => {
+        if (this.#isClosed) return;
+        this.#isSyncing = false;
+        const upTo = content.sync(count).at(-1)?.sequence ?? 0;
+        if (!this.#save()) return onLost();
+        onDurable(upTo);
+        this.flush();
+      },
+    );
   }
 
   readEntries(fromSlot: number, maxBytes: number): ReturnType<Log['readEntries']> {

@@ -118,7 +118,9 @@ export class Service {
     this.process?.end('stopped');
     this.process = null;
     this.#state = { state: 'stopped', restarts: 0, reason: null };
-    await new Promise<void>((resolve) => this.#parts.scheduler.after(STOP_MS, resolve));
+    await new Promise<void>((resolve) =>
+      this.#parts.scheduler.after(STOP_MS * this.#parts.network.slowness.hosts, resolve),
+    );
     return this.state;
   }
 
@@ -126,14 +128,15 @@ export class Service {
     const { scheduler, random } = this.#parts;
     const attempt = ++this.#attempt;
     this.#launchedAtMs = scheduler.nowMs + pauseMs;
-    const { loadMs = 0 } = this.#parts.machine;
+    const { machine, network } = this.#parts;
+    const loadMs = (machine.loadMs ?? 0) + random.between(START_MS.from, START_MS.end) * network.slowness.hosts;
     if (loadMs > START_ANSWERED_MS)
       scheduler.after(pauseMs + START_ANSWERED_MS, () => {
         if (attempt !== this.#attempt) return;
         this.#loading = attempt;
         this.#tellStarters();
       });
-    scheduler.after(pauseMs + loadMs + random.between(START_MS.from, START_MS.end), () => {
+    scheduler.after(pauseMs + loadMs, () => {
       if (attempt !== this.#attempt) return;
       this.#loading = null;
       void this.#run().catch((error: unknown) => this.#onStartFailed(error));

@@ -93,6 +93,7 @@ export class Wiring {
       ...parts,
       ...node,
       content: recovered.log,
+      slowness: parts.network.slowness.hosts,
       snapshotSlot: () => this.snapshot?.slot ?? 0,
       onDurable: (upTo) => this.#submit({ kind: 'durable', upTo }),
       onLost: () => parts.exit('diskFailed'),
@@ -181,7 +182,7 @@ export class Wiring {
       ...this.#parts,
       membership,
       alarms,
-      delayMs: random.between(0.2, 2),
+      delayMs: random.between(0.2, 2) * this.#parts.network.slowness.links,
       disk: () => ({ incarnation: recovered.superblock.incarnation, syncedUpTo: this.log.syncedUpTo }),
       hasServed: () => hasServed(this.loop.status().decidedUpTo, node.config.seed),
       onLink: (member, up) => {
