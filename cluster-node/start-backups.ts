@@ -40,7 +40,7 @@ export function startBackups(parts: NodeParts, { port, loop, filter }: Running):
       await port.readBarrier(READ_BARRIER_MS);
       await settled(port, READ_BARRIER_MS);
       const { configuration } = membership;
-      return snapshotSource(port.machine, { clusterId: port.clusterId, configuration, reusesMemory: true });
+      return snapshotSource(port.machine, { clusterId: port.clusterId, configuration });
     },
   });
   parts.diskEvents.on('stalled', (_, error) => {

@@ -1,18 +1,20 @@
 /**
  * A gRPC call with one request and a stream of answers, pulled from the source only as fast as the client reads. The
- * source is never polled while an earlier answer is queued, twice in one turn of the event loop, or so fast that other
- * calls would wait long.
+ * source is never polled while an earlier answer is queued, or twice in one turn of the event loop.
  */
 
 import type { CountedCall } from '../metrics/clients/counted-call.ts';
 import type { ByteAccount } from './byte-budget.ts';
 import type { Caller } from './caller.ts';
-import { FrameReader, frame, MalformedRequestError } from './grpc-frame.ts';
+import { FrameReader, MalformedRequestError, prefixOf } from './grpc-frame.ts';
 import type { Http2Stream, StreamListener } from './http2/stream.ts';
 
 /** Yields answers until `next` returns null. `close` is called once, however the call ends. */
 export interface AnswerSource {
+  /** An answer is valid until the next is requested. */
   readonly next: () => Uint8Array | null;
+  /** A figure that changes when the node has worked for others. */
+  readonly otherWork: () => number;
   readonly close: () => void;
 }
 
@@ -36,8 +38,8 @@ export interface StreamingParts {
   readonly maxMessageBytes: number;
 }
 
-/** Half the rate at which a node writes its own snapshots, because producing them costs the event loop more here. */
-const BYTES_PER_MS = (32 << 20) / 1000;
+/** The pause after work for others. An answer takes about a millisecond, so a busy node gives it a third of its time. */
+const GIVE_WAY_MS = 2;
 
 export class StreamingCall implements StreamListener {
   readonly #stream: Http2Stream;
@@ -46,8 +48,7 @@ export class StreamingCall implements StreamListener {
   #request: Uint8Array | null = null;
   #source: AnswerSource | null = null;
   #isTurnDue = false;
-  #sentBytes = 0;
-  #beganAtMs = 0;
+  #otherWork = 0;
 
   constructor(stream: Http2Stream, parts: StreamingParts) {
     this.#stream = stream;
@@ -75,7 +76,6 @@ export class StreamingCall implements StreamListener {
       (source) => {
         if (!this.#stream.isOpen) return source.close();
         this.#source = source;
-        this.#beganAtMs = performance.now();
         ends.begin(this.#stream);
         this.onDrained();
       },
@@ -91,9 +91,10 @@ export class StreamingCall implements StreamListener {
       this.#isTurnDue = false;
       this.#sendNext();
     };
-    const aheadMs = this.#sentBytes / BYTES_PER_MS - (performance.now() - this.#beganAtMs);
-    if (aheadMs < 1) setImmediate(turn);
-    else setTimeout(turn, aheadMs);
+    const before = this.#otherWork;
+    this.#otherWork = this.#source.otherWork();
+    if (this.#otherWork === before) setImmediate(turn);
+    else setTimeout(turn, GIVE_WAY_MS);
   }
 
   onClose(): void {
@@ -111,9 +112,8 @@ export class StreamingCall implements StreamListener {
         return this.#parts.ends.succeed(this.#stream);
       }
       if (answer.length === 0) return this.onDrained();
-      this.#sentBytes += answer.length;
       this.#parts.counted.sent(answer.length);
-      this.#stream.write(frame(answer));
+      this.#stream.write(prefixOf(answer.length), answer);
     } catch (error) {
       this.#closeSource();
       this.#parts.ends.fail(this.#stream, error);

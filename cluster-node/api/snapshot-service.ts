@@ -9,6 +9,7 @@ import * as pb from '../contract/etcd/rpc.ts';
 import { ETCD_SNAPSHOT, KNOWN_SNAPSHOT, OWN_SNAPSHOT } from '../contract/snapshot-preamble.ts';
 import { exportDatabase } from '../etcd-database/export.ts';
 import { etcdErrors } from '../machine/errors.ts';
+import { fieldHead } from '../machine/pair-encoding.ts';
 import type { Caller } from './caller.ts';
 import { explain, fail, Headers } from './calls.ts';
 import type { AnswerSource, StreamingMethod } from './grpc-stream.ts';
@@ -19,6 +20,10 @@ import { settled } from './settled.ts';
 const AT_ONCE = 2;
 const READ_BARRIER_MS = 7000;
 const ALIGNED_BYTES = 512;
+/** The last field of a SnapshotResponse, and room for those before it. */
+const BLOB_FIELD = 3;
+const HEAD_ROOM = 128;
+const NOTHING = new Uint8Array(0);
 
 export function snapshotMethods(port: NodePort): [string, StreamingMethod][] {
   const headers = new Headers(port);
@@ -31,7 +36,15 @@ export function snapshotMethods(port: NodePort): [string, StreamingMethod][] {
       await settled(port, READ_BARRIER_MS);
       const source = sourceOf();
       const header = headers.at(BigInt(source.revision));
-      return answersOf(source, { header, onClose: () => open-- });
+      const answers = answersOf(source.bytes, header);
+      return {
+        next: () => answers.next().value ?? null,
+        otherWork: () => port.machine.appliedUpTo,
+        close: () => {
+          source.close();
+          open--;
+        },
+      };
     } catch (error) {
       open--;
       throw error;
@@ -53,43 +66,32 @@ function databaseOf({ machine }: NodePort): SnapshotSource {
   return { slot, revision, bytes: exportDatabase(content), close: () => content.view.close() };
 }
 
-function answersOf(
-  source: SnapshotSource,
-  { header, onClose }: { header: pb.ResponseHeader; onClose: () => void },
-): AnswerSource {
-  const pieces = withDigest(source.bytes);
-  return {
-    next: () => {
-      const { done, value: piece } = pieces.next();
-      if (done) return null;
-      return piece.blob.length === 0 ? piece.blob : encodeMessage(pb.SnapshotResponse, { header, ...piece });
-    },
-    close: () => {
-      source.close();
-      onClose();
-    },
-  };
-}
-
 /**
  * The remaining size is known only once the file is complete. It is 0 until the last piece, which carries the length of
- * what follows.
+ * what follows. So each piece is held back until the next one exists.
  */
-type Piece = Pick<pb.SnapshotResponse, 'blob' | 'remainingBytes'>;
-
-function* withDigest(chunks: Iterable<Uint8Array>): Generator<Piece, void, void> {
+function* answersOf(chunks: Iterable<Uint8Array>, header: pb.ResponseHeader): Generator<Uint8Array, undefined, void> {
   const hash = createHash('sha256');
-  let length = 0;
-  let last: Uint8Array = new Uint8Array(0);
+  // Fresh buffers would make the garbage collector scan the whole store again and again.
+  let memory = Buffer.alloc(HEAD_ROOM);
+  let [heldBytes, totalBytes] = [0, 0];
+  const heldAnswer = (remainingBytes: bigint) => {
+    const fields = encodeMessage(pb.SnapshotResponse, { header, remainingBytes, blob: NOTHING });
+    const head = Buffer.concat([fields, fieldHead(BLOB_FIELD, heldBytes)]);
+    memory.set(head, HEAD_ROOM - head.length);
+    return memory.subarray(HEAD_ROOM - head.length, HEAD_ROOM + heldBytes);
+  };
   for (const chunk of chunks) {
+    yield chunk.length > 0 && heldBytes > 0 ? heldAnswer(0n) : NOTHING;
+    if (chunk.length === 0) continue;
+    if (HEAD_ROOM + chunk.length > memory.length) memory = Buffer.alloc(HEAD_ROOM + 2 * chunk.length);
+    memory.set(chunk, HEAD_ROOM);
     hash.update(chunk);
-    length += chunk.length;
-    if (chunk.length === 0) yield { blob: chunk, remainingBytes: 0n };
-    else if (last.length > 0) yield { blob: last, remainingBytes: 0n };
-    if (chunk.length > 0) last = chunk;
+    heldBytes = chunk.length;
+    totalBytes += chunk.length;
   }
-  const zeros = new Uint8Array((ALIGNED_BYTES - (length % ALIGNED_BYTES)) % ALIGNED_BYTES);
-  const rest = Buffer.concat([zeros, hash.update(zeros).digest()]);
-  yield { blob: last, remainingBytes: BigInt(rest.length) };
-  yield { blob: rest, remainingBytes: 0n };
+  const zeros = new Uint8Array((ALIGNED_BYTES - (totalBytes % ALIGNED_BYTES)) % ALIGNED_BYTES);
+  const blob = Buffer.concat([zeros, hash.update(zeros).digest()]);
+  yield heldAnswer(BigInt(blob.length));
+  yield encodeMessage(pb.SnapshotResponse, { header, remainingBytes: 0n, blob });
 }

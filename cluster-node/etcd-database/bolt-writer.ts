@@ -5,7 +5,6 @@
 import {
   BOLT_MAGIC,
   BOLT_VERSION,
-  type BoltEntry,
   BUCKET_BYTES,
   ELEMENT_BYTES,
   IS_BUCKET,
@@ -21,14 +20,27 @@ const FREE_LIST_PAGE = 2;
 /** This many of etcd's revision keys fit into one page. */
 const MAX_CHILDREN = 120;
 /** Pages that are counted or filled in one step. */
-const PAGES_AT_ONCE = 16;
+const PAGES_AT_ONCE = 32;
+/** A leaf takes a further page rather than leave more than this share unused. */
+const MOST_UNUSED = 1 / 8;
 const NOTHING = new Uint8Array(0);
 
+/** Bytes that are made only when their page is filled. */
+export interface LazyBytes {
+  readonly length: number;
+  writeTo(page: Buffer, at: number): void;
+}
+
+export interface Entry {
+  readonly key: Uint8Array | LazyBytes;
+  readonly value: Uint8Array | LazyBytes;
+}
+
 /** The entries of each bucket by key ascending. They must be the same each time they are iterated. */
-export type Buckets = Readonly<Record<string, Iterable<BoltEntry>>>;
+export type Buckets = Readonly<Record<string, Iterable<Entry>>>;
 
 interface Child {
-  readonly key: Uint8Array;
+  readonly key: Entry['key'];
   readonly id: number;
 }
 
@@ -36,12 +48,12 @@ interface Child {
 interface TreeNode {
   readonly id: number;
   readonly pages: number;
-  readonly elements: readonly (BoltEntry | Child)[];
+  readonly elements: readonly (Entry | Child)[];
   readonly kind: number;
   readonly flags: number;
 }
 
-/** The file in pieces. Each takes little work, and those of the first pass are empty. */
+/** The file in pieces. Each takes little work, and is valid until the next is requested. Those of the first pass are empty. */
 export function* writeBolt(buckets: Buckets): Generator<Uint8Array, void, void> {
   let root = { id: 0, pages: 0 };
   for (const batch of inBatches(new Layout().nodes(buckets))) {
@@ -49,7 +61,14 @@ export function* writeBolt(buckets: Buckets): Generator<Uint8Array, void, void> 
     yield NOTHING;
   }
   yield Buffer.concat([metaPage(0, root), metaPage(1, root), emptyPage(FREE_LIST_PAGE, pageKind.freeList)]);
-  for (const batch of inBatches(new Layout().nodes(buckets))) yield Buffer.concat(batch.map(encodeNode));
+  let memory = Buffer.alloc(0);
+  for (const batch of inBatches(new Layout().nodes(buckets))) {
+    const bytes = batch.reduce((sum, { pages }) => sum + pages, 0) * PAGE_BYTES;
+    if (bytes > memory.length) memory = Buffer.alloc(2 * bytes);
+    let at = 0;
+    for (const node of batch) encodeNode(node, memory.subarray(at, (at += node.pages * PAGE_BYTES)));
+    yield memory.subarray(0, bytes);
+  }
 }
 
 /** Distributes entries over pages. */
@@ -58,7 +77,7 @@ class Layout {
 
   /** In the order of their pages; the root comes last. */
   *nodes(buckets: Buckets): Generator<TreeNode, void, void> {
-    const roots: BoltEntry[] = [];
+    const roots: Entry[] = [];
     for (const name of Object.keys(buckets).sort()) {
       const value = Buffer.alloc(BUCKET_BYTES);
       value.writeBigUInt64LE(BigInt(yield* this.#tree(buckets[name] ?? [])));
@@ -68,7 +87,7 @@ class Layout {
   }
 
   /** Returns the page of the tree's root. */
-  *#tree(entries: Iterable<BoltEntry>): Generator<TreeNode, number, void> {
+  *#tree(entries: Iterable<Entry>): Generator<TreeNode, number, void> {
     let level = yield* this.#level(pageKind.leaf, leavesOf(entries));
     while (level.length > 1) level = yield* this.#level(pageKind.branch, branchesOf(level));
     return (level[0] as Child).id;
@@ -78,7 +97,7 @@ class Layout {
     const level: Child[] = [];
     for (const elements of groups) {
       const node = this.#node(kind, elements);
-      level.push({ key: new Uint8Array(elements[0]?.key ?? NOTHING), id: node.id });
+      level.push({ key: elements[0]?.key ?? NOTHING, id: node.id });
       yield node;
     }
     return level;
@@ -93,11 +112,12 @@ class Layout {
 }
 
 /** An empty bucket has one empty leaf. */
-function* leavesOf(entries: Iterable<BoltEntry>): Generator<BoltEntry[], void, void> {
-  let leaf: BoltEntry[] = [];
+function* leavesOf(entries: Iterable<Entry>): Generator<Entry[], void, void> {
+  let leaf: Entry[] = [];
   let bytes = PAGE_HEADER_BYTES;
   for (const entry of entries) {
-    if (leaf.length >= 2 && bytes + bytesOf(entry) > Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES) {
+    const unused = Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES - bytes;
+    if (leaf.length >= 2 && bytesOf(entry) > unused && unused <= bytes * MOST_UNUSED) {
       yield leaf;
       leaf = [];
       bytes = PAGE_HEADER_BYTES;
@@ -124,19 +144,20 @@ function* inBatches(nodes: Iterable<TreeNode>): Generator<TreeNode[], void, void
   yield batch;
 }
 
-function bytesOf(element: BoltEntry | Child): number {
+function bytesOf(element: Entry | Child): number {
   return ELEMENT_BYTES + element.key.length + ('value' in element ? element.value.length : 0);
 }
 
-function encodeNode({ id, pages, elements, kind, flags }: TreeNode): Buffer {
-  const page = emptyPage(id, kind, pages);
-  page.writeUInt16LE(elements.length, pageAt.count);
+/** Overwrites all of `page`. */
+function encodeNode(node: TreeNode, page: Buffer): void {
+  const { elements, flags } = node;
+  writePageHeader(node, page);
   let at = PAGE_HEADER_BYTES;
   let keyAt = at + elements.length * ELEMENT_BYTES;
   for (const element of elements) {
     const { key } = element;
-    page.set(key, keyAt);
-    if ('value' in element) page.set(element.value, keyAt + key.length);
+    writeBytes(key, page, keyAt);
+    if ('value' in element) writeBytes(element.value, page, keyAt + key.length);
     const fields =
       'value' in element
         ? [flags, keyAt - at, key.length, element.value.length]
@@ -144,7 +165,12 @@ function encodeNode({ id, pages, elements, kind, flags }: TreeNode): Buffer {
     for (const field of fields) at = page.writeUInt32LE(field, at);
     keyAt += bytesOf(element) - ELEMENT_BYTES;
   }
-  return page;
+  page.fill(0, keyAt);
+}
+
+function writeBytes(bytes: Uint8Array | LazyBytes, page: Buffer, at: number): void {
+  if (bytes instanceof Uint8Array) page.set(bytes, at);
+  else bytes.writeTo(page, at);
 }
 
 function metaPage(id: number, root: Pick<TreeNode, 'id' | 'pages'>): Buffer {
@@ -160,10 +186,15 @@ function metaPage(id: number, root: Pick<TreeNode, 'id' | 'pages'>): Buffer {
   return page;
 }
 
-function emptyPage(id: number, kind: number, pages = 1): Buffer {
-  const page = Buffer.alloc(pages * PAGE_BYTES);
+function emptyPage(id: number, kind: number): Buffer {
+  const page = Buffer.alloc(PAGE_BYTES);
+  writePageHeader({ id, kind, pages: 1, elements: [] }, page);
+  return page;
+}
+
+function writePageHeader({ id, kind, pages, elements }: Omit<TreeNode, 'flags'>, page: Buffer): void {
   page.writeBigUInt64LE(BigInt(id));
   page.writeUInt16LE(kind, pageAt.kind);
+  page.writeUInt16LE(elements.length, pageAt.count);
   page.writeUInt32LE(pages - 1, pageAt.overflow);
-  return page;
 }

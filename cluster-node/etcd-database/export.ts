@@ -5,13 +5,13 @@
  */
 import { encodeMessage } from '../basics/encode-message.ts';
 import { KeyValue } from '../contract/etcd/kv.ts';
-import type { BoltEntry } from '../formats/bolt-format.ts';
-import { revisionKey, stateBuckets } from '../formats/etcd-buckets.ts';
+import { REVISION_BYTES, stateBuckets, writeRevisionKey } from '../formats/etcd-buckets.ts';
 import type { MachineContent } from '../machine/machine.ts';
 import type { KeyText } from '../machine/ordered-map.ts';
+import { FieldWriter, PairEncoder } from '../machine/pair-encoding.ts';
 import type { StoreView } from '../machine/store.ts';
-import { NO_VERSION } from '../machine/versions.ts';
-import { writeBolt } from './bolt-writer.ts';
+import { NO_VERSION, type VersionRef } from '../machine/versions.ts';
+import { type Entry, type LazyBytes, writeBolt } from './bolt-writer.ts';
 import { Rows } from './rows.ts';
 
 const VERSIONS_AT_ONCE = 2048;
@@ -19,12 +19,12 @@ const NOTHING = new Uint8Array(0);
 
 interface History {
   readonly keys: readonly KeyText[];
-  /** `key` is an index into `keys`. */
+  /** For a deletion, `key` is an index into `keys`. */
   readonly rows: Rows<'ref' | 'key' | 'rank'>;
   readonly order: Uint32Array;
 }
 
-/** The file in pieces, many of them empty because the work for each is bounded. The caller closes the view. */
+/** The file in pieces, as `writeBolt` gives them. The caller closes the view. */
 export function* exportDatabase({ view, leases, auth }: MachineContent): Generator<Uint8Array, void, void> {
   const listing = listHistory(view);
   let step = listing.next();
@@ -43,12 +43,12 @@ function* listHistory(view: StoreView): Generator<void, History, void> {
   let looked = 0;
   const next = view.walk();
   for (let at = next(); at !== null; at = next()) {
-    const key = keys.push(at.key) - 1;
     for (let ref = at.value; ref !== NO_VERSION; ref = versions.previous(ref)) {
       if (++looked % VERSIONS_AT_ONCE === 0) yield;
       const revision = versions.revision(ref);
       if (revision > view.revision) continue;
       if (!versions.isKept(ref, compactedUpTo)) break;
+      const key = versions.isDeletion(ref) ? keys.push(at.key) - 1 : 0;
       // Deletions come last in their revision, because one transaction may have put a key and then deleted it.
       rows.add({ ref, key, rank: 2 * revision + Number(versions.isDeletion(ref)) });
       if (versions.isLastKept(ref, compactedUpTo)) break;
@@ -57,16 +57,53 @@ function* listHistory(view: StoreView): Generator<void, History, void> {
   return { keys, rows, order: yield* rows.orderBy('rank', 2 * view.revision + 1) };
 }
 
-function* entriesOf({ versions }: StoreView, { keys, rows, order }: History): Generator<BoltEntry, void, void> {
-  let revision = 0;
-  let change = 0;
+function* entriesOf({ versions }: StoreView, { keys, rows, order }: History): Generator<Entry, void, void> {
+  const encoder = new PairEncoder(versions, false);
+  let key = new RevisionKey(0, 0, false);
   for (const row of order) {
     const ref = rows.get(row, 'ref');
-    const key = Buffer.from(keys[rows.get(row, 'key')] as KeyText, 'latin1');
-    change = versions.revision(ref) === revision ? change + 1 : 0;
-    revision = versions.revision(ref);
-    const isDeletion = versions.isDeletion(ref);
-    const pair = isDeletion ? KeyValue.create({ key }) : versions.pair(ref);
-    yield { key: revisionKey(revision, change, isDeletion), value: encodeMessage(KeyValue, pair) };
+    const revision = versions.revision(ref);
+    key = new RevisionKey(revision, revision === key.revision ? key.change + 1 : 0, versions.isDeletion(ref));
+    yield { key, value: key.isDeletion ? deletionOf(keys[rows.get(row, 'key')] as KeyText) : new Pair(encoder, ref) };
+  }
+}
+
+function deletionOf(key: KeyText): Uint8Array {
+  return encodeMessage(KeyValue, KeyValue.create({ key: Buffer.from(key, 'latin1') }));
+}
+
+class RevisionKey implements LazyBytes {
+  readonly revision: number;
+  readonly change: number;
+  readonly isDeletion: boolean;
+
+  constructor(revision: number, change: number, isDeletion: boolean) {
+    this.revision = revision;
+    this.change = change;
+    this.isDeletion = isDeletion;
+  }
+
+  get length(): number {
+    return REVISION_BYTES + Number(this.isDeletion);
+  }
+
+  writeTo(page: Buffer, at: number): void {
+    writeRevisionKey(this, page, at);
+  }
+}
+
+class Pair implements LazyBytes {
+  readonly length: number;
+  readonly #encoder: PairEncoder;
+  readonly #ref: VersionRef;
+
+  constructor(encoder: PairEncoder, ref: VersionRef) {
+    this.length = encoder.contentBytes(ref);
+    this.#encoder = encoder;
+    this.#ref = ref;
+  }
+
+  writeTo(page: Buffer, at: number): void {
+    this.#encoder.writeContent(new FieldWriter(page, at), this.#ref);
   }
 }

@@ -19,7 +19,7 @@ import type { BoltReader } from './bolt-reader.ts';
 /** A cluster that is restored from etcd's database begins with this slot. */
 export const IMPORTED_SLOT = 1;
 
-const REVISION_BYTES = 17;
+export const REVISION_BYTES = 17;
 const COMPACTION_KEYS = ['finishedCompactRev', 'scheduledCompactRev'];
 /** A larger pair does not fit into a record of a node's snapshot. etcd's default limit is 1.5 MiB. */
 const MAX_PAIR_BYTES = 11_000_000;
@@ -55,11 +55,21 @@ export interface StoredChange {
 
 export function revisionKey(revision: number, change = 0, isDeletion = false): Buffer {
   const key = Buffer.allocUnsafe(REVISION_BYTES + Number(isDeletion));
-  key.writeBigUInt64BE(BigInt(revision), 0);
-  key.write('_', 8);
-  key.writeBigUInt64BE(BigInt(change), 9);
-  if (isDeletion) key.write('t', REVISION_BYTES);
+  writeRevisionKey({ revision, change, isDeletion }, key, 0);
   return key;
+}
+
+export function writeRevisionKey(
+  { revision, change, isDeletion }: { revision: number; change: number; isDeletion: boolean },
+  to: Buffer,
+  at: number,
+): void {
+  to.writeUInt32BE(Math.floor(revision / 2 ** 32), at);
+  to.writeUInt32BE(revision % 2 ** 32, at + 4);
+  to[at + 8] = '_'.charCodeAt(0);
+  to.writeUInt32BE(0, at + 9);
+  to.writeUInt32BE(change, at + 13);
+  if (isDeletion) to[at + REVISION_BYTES] = 't'.charCodeAt(0);
 }
 
 /** In the order in which they were made. Throws an error that names anything that a node cannot import. */

@@ -24,7 +24,7 @@ function snapshotAfter(operations: readonly Operation[]): Buffer {
   }
   const member = { memberSlot: 1, nodeId: 'n-aaaaaaaa', name: 'node-1', address: 'db1', peerPort: 1, clientPort: 2 };
   const { bytes } = snapshotSource(machine, { clusterId: 'c-aaaaaaaa', configuration: firstConfiguration([member]) });
-  return Buffer.concat([...bytes]);
+  return Buffer.concat(Array.from(bytes, (piece) => Buffer.from(piece)));
 }
 
 const file = snapshotAfter([

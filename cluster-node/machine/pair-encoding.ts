@@ -28,7 +28,7 @@ export class PairEncoder {
 
   /** With its tag and length. */
   bytesOf(ref: VersionRef): number {
-    return fieldBytes(this.#contentBytes(ref));
+    return fieldBytes(this.contentBytes(ref));
   }
 
   /** Fills `memory`, whose length is the sum of `bytesOf`. */
@@ -39,8 +39,12 @@ export class PairEncoder {
   }
 
   write(out: FieldWriter, tag: number, ref: VersionRef): void {
+    out.number(tag, this.contentBytes(ref));
+    this.writeContent(out, ref);
+  }
+
+  writeContent(out: FieldWriter, ref: VersionRef): void {
     const versions = this.#versions;
-    out.number(tag, this.#contentBytes(ref));
     out.bytes(KEY, versions.key(ref));
     out.number(CREATE_REVISION, versions.createRevision(ref));
     out.number(MOD_REVISION, versions.revision(ref));
@@ -53,7 +57,7 @@ export class PairEncoder {
     return this.#keysOnly ? 0 : this.#versions.valueBytes(ref);
   }
 
-  #contentBytes(ref: VersionRef): number {
+  contentBytes(ref: VersionRef): number {
     const versions = this.#versions;
     const valueBytes = this.#valueBytes(ref);
     return (
@@ -137,11 +141,12 @@ function numberBytes(value: number): number {
   return bytes;
 }
 
-class FieldWriter {
+export class FieldWriter {
   readonly #out: Buffer;
-  #at = 0;
+  #at: number;
 
-  constructor(out: Buffer) {
+  constructor(out: Buffer, at = 0) {
+    this.#at = at;
     this.#out = out;
   }
 

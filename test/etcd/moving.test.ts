@@ -221,11 +221,11 @@ test('writes and compactions during an export do not change it', async () => {
   await write(10_000);
   await compact();
   const quiet = node.machine.openContent();
-  const wanted = Buffer.concat([...exportDatabase(quiet)]);
+  const wanted = Buffer.concat(Array.from(exportDatabase(quiet), (piece) => Buffer.from(piece)));
   quiet.view.close();
   const pieces: Uint8Array[] = [];
   for (const piece of exportDatabase(node.machine.openContent())) {
-    pieces.push(piece);
+    pieces.push(Buffer.from(piece));
     await write(100);
     await compact();
     node.machine.sweep(2000);

@@ -6,10 +6,10 @@ import { SnapshotEncoder } from '../../storage/snapshot-file.ts';
 
 const NOTHING = Buffer.alloc(0);
 
-/** `reusesMemory`: a piece is valid only until the next is requested. */
+/** A piece is valid only until the next is requested. */
 export function snapshotSource(
   machine: KeyValueMachine,
-  { clusterId, configuration, reusesMemory }: { clusterId: string; configuration: Configuration; reusesMemory?: true },
+  { clusterId, configuration }: { clusterId: string; configuration: Configuration },
 ): SnapshotSource {
   const view = machine.snapshot();
   const { slot } = view;
@@ -17,8 +17,7 @@ export function snapshotSource(
   function* bytes(): Generator<Uint8Array, void, void> {
     yield encoder.start();
     for (const chunk of view.chunks()) {
-      // A copy, because the sender may keep a block for later.
-      for (const block of encoder.add(chunk)) yield reusesMemory ? block : Buffer.from(block);
+      yield* encoder.add(chunk);
       yield NOTHING;
     }
     yield encoder.finish().bytes;
