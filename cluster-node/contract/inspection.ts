@@ -15,6 +15,8 @@ export const SHOWN_BYTES = 2048;
 /** The places of a lock's queue that are listed. */
 export const SHOWN_PLACES = 50;
 
+export const MOST_PAGE_BYTES = 1 << 20;
+
 const count = z.number().int().min(0);
 /** `serializable`: from what this node has applied, without asking a majority. */
 const reading = z.object({ serializable: z.boolean() });
@@ -70,6 +72,20 @@ export type ListedLock = z.infer<typeof lockSchema>;
 const permissionSchema = z.object({ type: z.literal([0, 1, 2]), key: z.string(), rangeEnd: z.string() });
 
 export const inspections = {
+  /** The keys and folders directly below a prefix. */
+  List: {
+    request: scanning.extend({ delimiter: z.string().min(1), limit: count.min(1) }),
+    answer: scanned.omit({ looked: true }).extend({
+      /** All keys from `from` on. */
+      keys: count,
+      entries: z.array(
+        z.union([
+          z.object({ key: z.string(), modRevision: count, version: count }),
+          z.object({ prefix: z.string(), keys: count }),
+        ]),
+      ),
+    }),
+  },
   /** Goes through a bounded number of keys, and returns those that match. */
   Find: {
     request: scanning.extend({
@@ -80,6 +96,8 @@ export const inspections = {
       deleted: z.boolean(),
       withValues: z.boolean(),
       limit: count.min(1).max(10_000),
+      /** The wanted size of the answer. Nodes before 0.4.0 ignore it. */
+      pageBytes: count.max(MOST_PAGE_BYTES).optional(),
     }),
     answer: scanned.extend({
       found: z.array(

@@ -24,7 +24,7 @@ export const diskSurveySchema = z.object({
   /** null: the superblock is lost. */
   nodeId: z.string().nullable(),
   /** The newest intact snapshot that the node had no reason to doubt. `file` is relative to the folder. */
-  snapshot: z.object({ slot, file: z.string().regex(/^snapshots\/[\w.-]+$/) }).nullable(),
+  snapshot: z.object({ slot, file: z.string().regex(/^snapshots\/[\w.-]+$/), bytes: z.number().optional() }).nullable(),
   /** The node knew every slot up to this one as chosen, even if the disk has lost their values. */
   chosenUpTo: slot,
   /** Intact values of slots up to `chosenUpTo`, ascending. */

@@ -33,3 +33,7 @@ export function roughly(ms: number): number {
   const unitMs = ms < 90_000 ? 1000 : ms < 3_600_000 ? 60_000 : ms < 172_800_000 ? 3_600_000 : 86_400_000;
   return Math.round(ms / unitMs) * unitMs;
 }
+
+export function formatTimeLeft(seconds: number): string {
+  return seconds < 120 ? `${Math.ceil(seconds)} s left` : `${Math.round(seconds / 60)} min left`;
+}

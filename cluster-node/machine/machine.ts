@@ -146,7 +146,7 @@ export class KeyValueMachine {
     return this.#store;
   }
   /** For consoles that inspect the keys. Refs are valid until the next `sweep`. */
-  get keys(): Pick<Store, 'forEachFrom' | 'latest' | 'versions' | 'revision' | 'compactedUpTo'> {
+  get keys(): Pick<Store, 'forEachFrom' | 'countSome' | 'latest' | 'versions' | 'revision' | 'compactedUpTo'> {
     return this.#store;
   }
   get leases(): Pick<Leases, 'all' | 'get' | 'keysOf' | 'size'> {

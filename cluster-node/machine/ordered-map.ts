@@ -22,6 +22,25 @@ interface Block<Value> {
   readonly keys: KeyText[];
   /** The value of the key at the same index. */
   readonly values: Value[];
+  /** Invariant: this many of the keys exist at each revision from `steadySince` on. */
+  existing: number;
+  steadySince: number;
+}
+
+/** For a map whose values are the newest versions of keys. It can count the keys of a block without visiting them. */
+interface History<Value> {
+  isDeletion(value: Value): boolean;
+  revision(value: Value): number;
+}
+
+const NO_HISTORY = { isDeletion: () => false, revision: () => 0 };
+
+interface Counting<Value> {
+  readonly revision: number;
+  /** Asked for the keys of blocks that have changed since, or that lie partly outside the range. */
+  readonly existed: (newest: Value) => boolean;
+  /** No further block is begun after this many visits of keys or whole blocks. */
+  readonly atMost: number;
 }
 
 export function keyText(bytes: Uint8Array): KeyText {
@@ -35,13 +54,18 @@ export interface MapEntry<Value> {
 
 export class OrderedMap<Value> {
   /** Ascending, none empty except when it is the only one. */
-  readonly #blocks: Block<Value>[] = [{ keys: [], values: [] }];
+  readonly #blocks: Block<Value>[] = [{ keys: [], values: [], existing: 0, steadySince: 0 }];
   /** For each block, a lower bound of its keys that is above every key of the earlier blocks. */
   readonly #lowest: KeyText[] = [''];
   /** Positions by `hintOf` their key; null until there is a second block. */
   #hints: Uint32Array | null = null;
   #size = 0;
   #keyBytes = 0;
+  readonly #history: History<Value>;
+
+  constructor(history: History<Value> = NO_HISTORY) {
+    this.#history = history;
+  }
 
   get size(): number {
     return this.#size;
@@ -65,19 +89,23 @@ export class OrderedMap<Value> {
     const { keys, values } = this.#block(at);
     const place = placeAt(position);
     if (keys[place] === key) {
-      const before = values[place];
+      const before = values[place] as Value;
+      const added = this.#countOf(value) - this.#countOf(before);
+      if (added !== 0) this.#tally(at, value, added);
       values[place] = value;
       return before;
     }
     this.#size += 1;
     this.#keyBytes += key.length;
     if (place === MAX_BLOCK_KEYS && at === this.#blocks.length - 1) {
-      this.#blocks.push({ keys: [key], values: [value] });
+      this.#blocks.push({ keys: [key], values: [value], existing: 0, steadySince: 0 });
+      this.#tally(at + 1, value, this.#countOf(value));
       this.#lowest.push(key);
       return undefined;
     }
     keys.splice(place, 0, key);
     values.splice(place, 0, value);
+    this.#tally(at, value, this.#countOf(value));
     if (keys.length > MAX_BLOCK_KEYS) this.#halve(at);
     return undefined;
   }
@@ -90,6 +118,7 @@ export class OrderedMap<Value> {
     if (keys[place] !== key) return;
     this.#size -= 1;
     this.#keyBytes -= key.length;
+    this.#block(at).existing -= this.#countOf(values[place] as Value);
     keys.splice(place, 1);
     values.splice(place, 1);
     if (keys.length > 0 || this.#blocks.length === 1) return;
@@ -113,6 +142,25 @@ export class OrderedMap<Value> {
         if (look(values[place] as Value, key) === false) return;
       }
     }
+  }
+
+  /** Counts the keys in [from, end) that existed at a revision. `next` is where to go on; null: the range has ended. */
+  countSome(
+    from: KeyText,
+    end: KeyText | null,
+    { revision, existed, atMost }: Counting<Value>,
+  ): { count: number; next: KeyText | null } {
+    let [count, visits] = [0, 0];
+    let at = this.#blockOf(from);
+    for (let first = lowerBound(this.#block(at).keys, from); at < this.#blocks.length; at++, first = 0) {
+      const { keys, values, existing, steadySince } = this.#block(at);
+      if (visits++ >= atMost) return { count, next: keys[first] ?? null };
+      const last = end === null || (keys.at(-1) ?? '') < end ? keys.length : lowerBound(keys, end);
+      if (first === 0 && last === keys.length && steadySince <= revision) count += existing;
+      else for (let place = first; place < last; place++, visits++) count += Number(existed(values[place] as Value));
+      if (last < keys.length) break;
+    }
+    return { count, next: null };
   }
 
   /**
@@ -160,10 +208,22 @@ export class OrderedMap<Value> {
     return position;
   }
 
+  #countOf(value: Value): number {
+    return this.#history.isDeletion(value) ? 0 : 1;
+  }
+
+  #tally(at: number, change: Value, added: number): void {
+    const block = this.#block(at);
+    block.existing += added;
+    block.steadySince = Math.max(block.steadySince, this.#history.revision(change));
+  }
+
   #halve(at: number): void {
-    const { keys, values } = this.#block(at);
+    const { keys, values, steadySince } = this.#block(at);
     const upper = { keys: keys.splice(keys.length >>> 1), values: values.splice(values.length >>> 1) };
-    this.#blocks.splice(at + 1, 0, upper);
+    const existing = upper.values.reduce((sum, value) => sum + this.#countOf(value), 0);
+    this.#block(at).existing -= existing;
+    this.#blocks.splice(at + 1, 0, { keys: upper.keys, values: upper.values, existing, steadySince });
     this.#lowest.splice(at + 1, 0, upper.keys[0] as KeyText);
   }
 

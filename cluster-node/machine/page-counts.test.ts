@@ -19,7 +19,7 @@ test('pages of several lists, in any order and between changes, are what they ar
   const pages = new PageCounts(store);
   for (let step = 0; step < 600; step++) {
     if (step % 50 === 0) {
-      store.deleteRange({ key: keyOf(step * 2), rangeEnd: keyOf(step * 2 + 9) });
+      atOnce(store.deleteRange({ key: keyOf(step * 2), rangeEnd: keyOf(step * 2 + 9) }));
       store.commit();
     }
     const request = RangeRequest.create({
@@ -39,9 +39,11 @@ test('pages of several lists, in any order and between changes, are what they ar
 test('a list in pages visits each key a few times, not once for each page', () => {
   const store = storeWith(20_000);
   const pages = new PageCounts(store);
+  for (let at = 0; at < 20_000; at += 100) atOnce(store.deleteRange({ key: keyOf(at), rangeEnd: keyOf(at + 1) }));
+  store.commit();
   const visits = vi.spyOn(store.versions, 'at');
   for (let at = 0; at < 20_000; at += 500) {
-    const request = RangeRequest.create({ key: keyOf(at), rangeEnd: Buffer.from('l'), limit: 500n });
+    const request = RangeRequest.create({ key: keyOf(at), rangeEnd: Buffer.from('l'), limit: 500n, revision: 2n });
     expect(atOnce(pages.select(request, { now: store.revision })).count).toBe(20_000 - at);
   }
   expect(visits.mock.calls.length).toBeLessThan(4 * 20_000);

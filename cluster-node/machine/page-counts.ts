@@ -1,5 +1,5 @@
 /**
- * Each page of a list tells how many keys are left, and counting them anew would take longer than reading the page.
+ * Each page of a list tells how many keys are left, which is slow to count where keys came or went after its revision.
  * All pages ask for the same revision and the same end, so a page's count follows from that of an earlier one.
  */
 import type { RangeRequest } from '../contract/etcd/rpc.ts';

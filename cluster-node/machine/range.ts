@@ -10,7 +10,7 @@ import {
 import { type EtcdError, etcdErrors } from './errors.ts';
 import type { KeyText } from './ordered-map.ts';
 import { leastInSteps, STEP, type Steps, sortedInSteps } from './steps.ts';
-import type { Store } from './store.ts';
+import { endOf, type Store } from './store.ts';
 import type { VersionRef, Versions } from './versions.ts';
 
 export type RangeResult =
@@ -95,7 +95,7 @@ export interface Selecting {
   readonly now: number;
   /** Called in each step with the number of versions that it has added. */
   readonly onKept?: (refs: number) => void;
-  /** The result's `count`, if it is known. Then the keys beyond the limit are not visited. */
+  /** The result's `count`, if it is known. Then the keys beyond the limit are not counted. */
   readonly count?: number | undefined;
 }
 
@@ -111,9 +111,10 @@ export function* select(store: Store, request: RangeRequest, selecting: Selectin
   // One more than the limit shows whether there are more.
   const wanted = request.countOnly ? 0 : isInKeyOrder ? limit + 1 : Infinity;
   const refs: VersionRef[] = [];
-  const atMost = known === undefined ? SELECTED : Math.min(SELECTED, Math.max(wanted, SELECTED / 2));
+  const atMost = Math.min(SELECTED, Math.max(wanted, SELECTED / 2));
   let count = 0;
-  for (let from: KeyText | null = null; ; yield) {
+  let from: KeyText | null = null;
+  for (; ; yield) {
     const found: VersionRef[] = [];
     from = store.someExisting(request, { revision, atMost, from }, found);
     count += found.length;
@@ -121,7 +122,13 @@ export function* select(store: Store, request: RangeRequest, selecting: Selectin
     if (before < wanted)
       for (const ref of filtered(store.versions, found, request)) if (refs.length < wanted) refs.push(ref);
     onKept?.(refs.length - before);
-    if (from === null || (known !== undefined && refs.length >= wanted)) break;
+    if (from === null || refs.length >= wanted) break;
+  }
+  while (known === undefined && from !== null) {
+    const some = store.countSome(from, endOf(request), { revision, atMost: SELECTED / 2 });
+    count += some.count;
+    from = some.next;
+    if (from !== null) yield;
   }
   const inOrder = isInKeyOrder ? refs : yield* sorted(store.versions, refs, request);
   const more = refs.length > limit;

@@ -27,6 +27,11 @@ export function isFromKeyOn(rangeEnd: Uint8Array): boolean {
   return rangeEnd.length === 1 && rangeEnd[0] === 0;
 }
 
+/** For a range of more than one key. null: it has no end. */
+export function endOf({ rangeEnd }: KeyRange): KeyText | null {
+  return isFromKeyOn(rangeEnd) ? null : keyText(rangeEnd);
+}
+
 /** What a store holds apart from the versions themselves. */
 export interface StoreState {
   readonly revision: number;
@@ -58,7 +63,7 @@ export class Store {
   readonly byRevision = new RevisionIndex(this.versions);
   readonly leases = new Leases();
   /** The newest version of each key. */
-  readonly #keys = new OrderedMap<VersionRef>();
+  readonly #keys = new OrderedMap<VersionRef>(this.versions);
   readonly #sweeper = new Sweeper(this.#keys, this.versions, this.byRevision);
   readonly #views = new Set<StoreView>();
   #revision = 1;
@@ -126,6 +131,15 @@ export class Store {
     return next;
   }
 
+  /** Counts some of the keys in [from, end) that exist at `revision`: see `OrderedMap.countSome`. */
+  countSome(from: KeyText, end: KeyText | null, { revision, atMost }: { revision: number; atMost: number }) {
+    const existed = (newest: VersionRef) => {
+      const ref = this.versions.at(newest, revision);
+      return ref !== NO_VERSION && !this.versions.isDeletion(ref);
+    };
+    return this.#keys.countSome(from, end, { revision, atMost, existed });
+  }
+
   #collect(newest: VersionRef, revision: number, found: VersionRef[]): void {
     const ref = this.versions.at(newest, revision);
     if (ref !== NO_VERSION && !this.versions.isDeletion(ref)) found.push(ref);
@@ -135,7 +149,7 @@ export class Store {
   forEachIn(range: KeyRange, look: (newest: VersionRef, key: KeyText) => unknown, from: KeyText | null = null): void {
     const text = from ?? keyText(range.key);
     if (range.rangeEnd.length === 0) look(this.#keys.get(text) ?? NO_VERSION, text);
-    else this.#keys.forEachIn(text, isFromKeyOn(range.rangeEnd) ? null : keyText(range.rangeEnd), look);
+    else this.#keys.forEachIn(text, endOf(range), look);
   }
 
   /** Calls `look` with the newest version of each key from `from` on, also of deleted keys, until it returns false. */

@@ -1,6 +1,6 @@
 /** The calls behind export and import of keys. They carry pages; key-transfer.ts makes and reads the file. */
 import * as z from 'zod';
-import { leaseIdSchema } from '../../cluster-node/contract/inspection.ts';
+import { leaseIdSchema, MOST_PAGE_BYTES } from '../../cluster-node/contract/inspection.ts';
 import { call } from './call.ts';
 import { cursorSchema } from './key-search.ts';
 import { changeSchema, prefixSchema, readingSchema, readSchema, revisionSchema } from './kv.ts';
@@ -16,9 +16,19 @@ const storedKeySchema = z
 const pairSchema = z.object({ key: storedKeySchema, value: z.base64(), lease: leaseIdSchema.nullable() });
 export type Pair = z.infer<typeof pairSchema>;
 
-const exportRequestSchema = readingSchema.extend({ prefix: prefixSchema, from: cursorSchema });
+const exportRequestSchema = readingSchema.extend({
+  prefix: prefixSchema,
+  from: cursorSchema,
+  /** The wanted size of the page. */
+  pageBytes: z.number().int().min(1).max(MOST_PAGE_BYTES).optional(),
+});
 export type ExportRequest = z.infer<typeof exportRequestSchema>;
-const exportPageSchema = readSchema.extend({ pairs: z.array(pairSchema), next: cursorSchema });
+const exportPageSchema = readSchema.extend({
+  pairs: z.array(pairSchema),
+  next: cursorSchema,
+  /** The keys of all pages. Only the first page has it. */
+  total: z.number().int().min(0).optional(),
+});
 export type ExportPage = z.infer<typeof exportPageSchema>;
 
 const count = z.number().int().min(0);

@@ -4,8 +4,8 @@
  */
 import * as z from 'zod';
 import { MOST_REQUEST_BYTES } from '../../cluster-node/contract/cluster-settings.ts';
-import { leaseIdSchema } from '../../cluster-node/contract/inspection.ts';
-import { formatBytes } from '../../cluster-node/contract/wording.ts';
+import { leaseIdSchema, MOST_PAGE_BYTES } from '../../cluster-node/contract/inspection.ts';
+import { formatBytes, formatTimeLeft } from '../../cluster-node/contract/wording.ts';
 import {
   type Comparison,
   type ExportPage,
@@ -39,26 +39,52 @@ export interface ExportPart {
   /** So far. */
   readonly keys: number;
   readonly revision: number;
+  /** Such as "2,000 of 9,000 keys, 110 KiB/s, 50 s left". */
+  readonly progress: string;
 }
+
+const LEAST_PAGE_BYTES = 64 * 1024;
+/** Long beside the round trips that each page costs, and short enough to show progress. */
+const PAGE_MS = 10_000;
 
 /** The file's text in parts. All keys are of one revision. */
 export async function* exportParts(
   readPage: (request: ExportRequest) => Promise<ExportPage>,
   { cluster, ...request }: Omit<ExportRequest, 'from'> & { readonly cluster: string },
 ): AsyncGenerator<ExportPart> {
-  let page = await readPage({ ...request, from: null });
-  const { revision } = page;
+  const beganAtMs = performance.now();
+  let pageBytes = 2 * LEAST_PAGE_BYTES;
+  const read = async (place: Pick<ExportRequest, 'from' | 'revision'>) => {
+    const askedAtMs = performance.now();
+    const answer = await readPage({ ...request, ...place, pageBytes });
+    const fitting = Math.round((pageBytes * PAGE_MS) / (performance.now() - askedAtMs));
+    pageBytes = Math.max(LEAST_PAGE_BYTES, Math.min(fitting, MOST_PAGE_BYTES));
+    return answer;
+  };
+  let page = await read({ revision: request.revision, from: null });
+  const { revision, total } = page;
   const head = JSON.stringify({ format: FORMAT, version: 1, cluster, prefix: request.prefix, revision });
-  let keys = 0;
-  yield { text: `${plain(head).slice(0, -1)},"keys":[`, keys, revision };
+  let [keys, bytes] = [0, 0];
+  const partOf = (text: string) => {
+    bytes += text.length;
+    const seconds = Math.max(1, performance.now() - beganAtMs) / 1000;
+    return { text, keys, revision, progress: sayProgress({ keys, bytes, seconds }, total) };
+  };
+  yield partOf(`${plain(head).slice(0, -1)},"keys":[`);
   for (;;) {
     const lines = page.pairs.map((pair, at) => `${keys + at === 0 ? '' : ','}\n${lineOf(pair)}`);
     keys += lines.length;
-    yield { text: lines.join(''), keys, revision };
+    yield partOf(lines.join(''));
     if (page.next === null) break;
-    page = await readPage({ ...request, revision, from: page.next });
+    page = await read({ revision, from: page.next });
   }
-  yield { text: '\n]}\n', keys, revision };
+  yield partOf('\n]}\n');
+}
+
+function sayProgress({ keys, bytes, seconds }: Record<'keys' | 'bytes' | 'seconds', number>, total = keys): string {
+  const done = `${keys.toLocaleString('en-US')} of ${total.toLocaleString('en-US')} keys`;
+  if (keys === 0) return done;
+  return `${done}, ${formatBytes(bytes / seconds)}/s, ${formatTimeLeft(((total - keys) * seconds) / keys)}`;
 }
 
 function lineOf({ key, value, lease }: Pair): string {

@@ -9,6 +9,7 @@ import type { UnaryMethod } from '../grpc-server.ts';
 import { leaseClients } from '../lease-clients.ts';
 import type { NodePort } from '../port.ts';
 import { settled } from '../settled.ts';
+import { listFolder } from './folders.ts';
 import { findKeys, sizesOf, versionsOf } from './keys.ts';
 import { listLeases, listLocks } from './leases.ts';
 
@@ -32,6 +33,7 @@ export function inspectionMethods(port: NodePort): [string, UnaryMethod][] {
     return [inspectionPath(name), answer];
   }
   return [
+    method('List', inspections.List.request, listFolder),
     method('Find', inspections.Find.request, findKeys),
     method('Sizes', inspections.Sizes.request, sizesOf),
     method('Versions', inspections.Versions.request, versionsOf),

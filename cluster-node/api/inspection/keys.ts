@@ -13,20 +13,27 @@ import { fail } from '../calls.ts';
 import type { NodePort } from '../port.ts';
 import { matcherOf } from './matcher.ts';
 
-type Port = Pick<NodePort, 'machine'>;
+export type Port = Pick<NodePort, 'machine'>;
 type Scanning = Pick<InspectionRequest<'Find'>, 'prefix' | 'from' | 'revision'>;
 type Scanned = Pick<InspectionAnswer<'Find'>, 'revision' | 'next' | 'looked'>;
 
 /** About a millisecond. Looking at `BYTES_AS_A_KEY` bytes counts like one more key. */
-const KEYS_PER_STEP = 1000;
+export const KEYS_PER_STEP = 1000;
 const BYTES_AS_A_KEY = 512;
 const STEPS_PER_ANSWER = 100;
 /** An answer is larger only if its one key is. */
 const ANSWER_BYTES = 512 * 1024;
-const ROW_BYTES = 64;
+export const ROW_BYTES = 64;
 
 /** Returns the bytes that it looked at, or `full`: the key is left to the next answer. */
 type Visit = (key: KeyText, ref: VersionRef, versions: Versions) => number | 'full';
+
+/** The store, for one step. Throws if it cannot be read at this revision. */
+export function keysAt({ machine: { keys } }: Port, revision: number | null) {
+  if (revision !== null && revision > keys.revision) fail(etcdErrors.futureRevision);
+  if (revision !== null && revision < keys.compactedUpTo) fail(etcdErrors.compacted);
+  return keys;
+}
 
 /** Visits each key's version at the revision. Refs are not kept between steps, so the store may change there. */
 function* scan(port: Port, { prefix, from, revision }: Scanning, visit: Visit): Steps<Scanned> {
@@ -35,9 +42,7 @@ function* scan(port: Port, { prefix, from, revision }: Scanning, visit: Visit): 
   const answer = { isFull: false };
   for (let step = 0; next !== null && !answer.isFull && step < STEPS_PER_ANSWER; step++) {
     if (step > 0) yield;
-    const { keys } = port.machine;
-    if (revision !== null && revision > keys.revision) fail(etcdErrors.futureRevision);
-    if (revision !== null && revision < keys.compactedUpTo) fail(etcdErrors.compacted);
+    const keys = keysAt(port, revision);
     let work = 0;
     const first: KeyText = next;
     next = null;
@@ -61,6 +66,7 @@ function* scan(port: Port, { prefix, from, revision }: Scanning, visit: Visit): 
 }
 
 export function* findKeys(port: Port, request: InspectionRequest<'Find'>): Steps<InspectionAnswer<'Find'>> {
+  const { pageBytes = ANSWER_BYTES } = request;
   const matches = matcherOf(request.text);
   const found: InspectionAnswer<'Find'>['found'] = [];
   let answerBytes = 0;
@@ -74,7 +80,7 @@ export function* findKeys(port: Port, request: InspectionRequest<'Find'>): Steps
     if (!matches(key) && !(request.inValues && matches(keyText(versions.value(pair))))) return searched;
     const sent = request.withValues ? versions.valueBytes(pair) : 0;
     answerBytes += ROW_BYTES + key.length + sent;
-    if (found.length >= request.limit || (found.length > 0 && answerBytes > ANSWER_BYTES)) return 'full';
+    if (found.length >= request.limit || (found.length > 0 && answerBytes > pageBytes)) return 'full';
     const value = request.withValues ? Buffer.from(versions.value(pair)).toString('base64') : '';
     found.push({ key, modRevision, version: versions.version(ref), lease: leaseOf(versions, pair), value });
     return searched + sent + BYTES_AS_A_KEY;

@@ -31,7 +31,7 @@ export async function surveyDisk(source: SalvageSource): Promise<DiskSurvey> {
   return {
     generationId,
     nodeId: identity?.nodeId ?? null,
-    snapshot: snapshot && { slot: snapshot.slot, file: snapshot.file },
+    snapshot: snapshot && { slot: snapshot.slot, file: snapshot.file, bytes: snapshot.fileBytes },
     chosenUpTo,
     ...valuesIn(salvaged, { snapshot, chosenUpTo }),
     damaged,

@@ -15,6 +15,7 @@ import {
   refuseLargeFile,
   runImport,
 } from '../../contract/key-transfer.ts';
+import { orAborted } from '../../contract/or-aborted.ts';
 import { createPrivateFile } from '../../engine/computer/private-files.ts';
 import { counted } from '../../engine/status/wording.ts';
 import { again } from '../again.ts';
@@ -133,10 +134,12 @@ async function bytesOf(path: string): Promise<Uint8Array> {
 }
 
 /** The file gets its name only when it is complete. Ctrl-C leaves no part of it behind: values may be secrets. */
-async function save(parts: AsyncIterable<ExportPart>, path: string): Promise<Omit<ExportPart, 'text'>> {
+async function save(parts: AsyncIterator<ExportPart>, path: string): Promise<Pick<ExportPart, 'keys' | 'revision'>> {
   const aside = `${path}.${process.pid}.part`;
   const pressed = new AbortController();
-  const stopListening = onFirstInterrupt(() => pressed.abort());
+  const stopListening = onFirstInterrupt(() =>
+    pressed.abort(interrupted('The export was stopped. No file was written.', 'To begin again')),
+  );
   const file = await createPrivateFile(aside).catch((error: NodeJS.ErrnoException) => {
     stopListening();
     throw new UsageError(
@@ -145,10 +148,11 @@ async function save(parts: AsyncIterable<ExportPart>, path: string): Promise<Omi
   });
   try {
     let last = { keys: 0, revision: 0 };
-    for await (const part of parts) {
-      if (pressed.signal.aborted) throw interrupted('The export was stopped. No file was written.', 'To begin again');
-      await file.writeFile(part.text);
-      last = part;
+    const next = () => orAborted(parts.next(), pressed.signal);
+    for (let part = await next(); !part.done; part = await next()) {
+      if (isTerminal('stderr')) showLive([part.value.progress]);
+      await file.writeFile(part.value.text);
+      last = part.value;
     }
     await file.sync();
     // Some file systems have no links. Unlike renaming, linking overwrites nothing.
@@ -160,6 +164,7 @@ async function save(parts: AsyncIterable<ExportPart>, path: string): Promise<Omi
   } finally {
     await file.close();
     await rm(aside, { force: true });
+    clearLive();
     stopListening();
   }
 }

@@ -9,6 +9,7 @@ import {
   manifestBytes,
 } from '../../../cluster-node/formats/backup-format.ts';
 import { type BackupContent, type BackupManifest, backupManifestSchema } from '../../contract/backup.ts';
+import { spareFullCollections } from '../computer/garbage.ts';
 import { AGE_MAGIC, needsIdentity, type Sink } from './age.ts';
 import { bad, bytesAt, eachPiece, type TakePiece } from './file-pieces.ts';
 import { isSavedSnapshot, readSavedSnapshot } from './saved-snapshot.ts';
@@ -39,9 +40,10 @@ export class BackupWriter {
   async add(bytes: Uint8Array): Promise<void> {
     if (!this.#isBegun) await this.#write(MAGIC);
     this.#isBegun = true;
+    const written = this.#write(bytes);
     this.#snapshot.update(bytes);
     this.#snapshotBytes += bytes.length;
-    await this.#write(bytes);
+    await written;
   }
 
   /** The SHA-256 of the snapshot so far, which the caller may continue. */
@@ -80,6 +82,7 @@ export async function readBackup(
   // Checked first, because opening a named pipe would wait for a writer.
   if (!(await stat(path).catch(cannotBeRead)).isFile()) throw bad(path, 'it is not a file');
   const file = await open(path, 'r').catch(cannotBeRead);
+  spareFullCollections();
   try {
     if ((await bytesAt(file, 0, AGE_MAGIC.length)).equals(AGE_MAGIC)) throw needsIdentity(path);
     if (await isSavedSnapshot(file)) return await readSavedSnapshot(file, path, onSnapshot);

@@ -7,10 +7,12 @@ import http2 from 'node:http2';
 import { Patience } from '../../../cluster-node/basics/patience.ts';
 import { IMPATIENT_HEADER } from '../../../cluster-node/contract/client-calls.ts';
 import { formatBytes } from '../../../cluster-node/contract/wording.ts';
+import { spareFullCollections } from '../computer/garbage.ts';
 import { FIRST_WINDOW_BYTES, sendPaced } from '../ssh/basics/paced-send.ts';
 import { type EtcdCallError, errorOfStatus } from './call-error.ts';
 import { messagesIn } from './message-splitter.ts';
 import { type EtcdEndpoint, errorOn, type Opened, openSession, type Route } from './open-session.ts';
+import { growingWindow } from './receive-window.ts';
 
 export interface EtcdTimeouts {
   /** How long a call may go without progress. The node waits as long for a majority. */
@@ -31,6 +33,7 @@ const MOST_CONNECT_FACTOR = 8;
 interface Connection extends Opened {
   /** `performance.now()` of the last answer. */
   answeredAtMs: number;
+  readonly onData: (chunk: Uint8Array) => void;
 }
 
 export class GrpcChannel {
@@ -73,6 +76,7 @@ export class GrpcChannel {
       if (headers['grpc-status'] !== undefined) status = headers;
     });
     stream.on('trailers', (headers) => (status = headers));
+    spareFullCollections();
     let silence: EtcdCallError | undefined;
     let receivedBytes = 0;
     const patience = this.#patience(connection, STREAM_SILENCE_MS, () => {
@@ -82,6 +86,7 @@ export class GrpcChannel {
     async function* arriving() {
       for await (const chunk of stream as AsyncIterable<Buffer>) {
         receivedBytes += chunk.length;
+        connection.onData(chunk);
         patience.progress();
         yield chunk;
       }
@@ -162,6 +167,7 @@ export class GrpcChannel {
       });
       stream.on('trailers', (headers) => (status = headers));
       stream.on('data', (chunk: Buffer) => chunks.push(chunk)).on('data', patience.progress);
+      stream.on('data', connection.onData);
       stream.on('error', (error) => (failure = error));
       stream.on('close', () => {
         patience.stop();
@@ -189,7 +195,7 @@ export class GrpcChannel {
     this.#hasOpened = true;
     const neededFactor = Math.ceil((2 * (performance.now() - beganAtMs)) / this.#timeouts.connectMs);
     this.#connectFactor = Math.max(1, Math.min(this.#connectFactor, neededFactor));
-    const connection = { ...opened, answeredAtMs: 0 };
+    const connection = { ...opened, answeredAtMs: 0, onData: growingWindow(opened.session) };
     if (signal.aborted) opened.session.destroy();
     opened.session.on('goaway', () => this.#forget(connection));
     this.#route = opened.route;

@@ -11,6 +11,7 @@ import type { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
 import { Patience } from '../../../cluster-node/basics/patience.ts';
 import { EtcdCallError } from './call-error.ts';
+import { MOST_WINDOW_BYTES } from './receive-window.ts';
 
 export type Route = 'direct' | 'tunnel';
 
@@ -60,8 +61,6 @@ interface Limits {
 const MAX_SESSION_MEMORY_MB = 256;
 /** A long request has one after each piece. */
 const MOST_PINGS = 1000;
-/** Size of the receive window. HTTP/2's default of 64 KiB is slow over long distances. */
-const WINDOW_BYTES = 1 << 20;
 
 /** Rejects with EtcdCallError `notSent`. */
 export async function openSession(to: EtcdEndpoint, limits: Limits): Promise<Opened> {
@@ -133,9 +132,8 @@ function handshake(socket: Duplex, way: Way, { connectMs, signal }: Limits): Pro
     createConnection: () => socket,
     maxSessionMemory: MAX_SESSION_MEMORY_MB,
     maxOutstandingPings: MOST_PINGS,
-    settings: { initialWindowSize: WINDOW_BYTES },
+    settings: { initialWindowSize: MOST_WINDOW_BYTES },
   });
-  session.once('connect', () => session.destroyed || session.setLocalWindowSize(WINDOW_BYTES));
   return new Promise((resolve, reject) => {
     const stopWaiting = () => {
       patience.stop();

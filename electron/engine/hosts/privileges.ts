@@ -1,4 +1,5 @@
 /** Gets root rights on hosts. Finds out once per host how, and asks for a password if sudo needs one. */
+import { orAborted } from '../../contract/or-aborted.ts';
 import type { ShellCommand } from '../ssh/basics/shell-command.ts';
 import { SshError } from '../ssh/basics/ssh-error.ts';
 import { type Elevation, type Executor, elevated, elevatedCommand, findRights, tryPassword } from '../ssh/elevation.ts';
@@ -178,18 +179,4 @@ export class Privileges {
 /** True if sudo itself failed, so the command was not started. */
 function isOfSudo(error: unknown): boolean {
   return error instanceof SshError && error.kind === 'commandFailed' && /(^|\s)sudo(-rs)?: /.test(error.stderr ?? '');
-}
-
-/** Stops waiting when the signal aborts, but does not cancel the shared work. Throws the signal's reason. */
-async function orAborted<T>(shared: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  if (signal === undefined) return await shared;
-  signal.throwIfAborted();
-  const { promise, reject } = Promise.withResolvers<never>();
-  const onAbort = () => reject(signal.reason as Error);
-  signal.addEventListener('abort', onAbort, { once: true });
-  try {
-    return await Promise.race([shared, promise]);
-  } finally {
-    signal.removeEventListener('abort', onAbort);
-  }
 }

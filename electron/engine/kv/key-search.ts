@@ -2,13 +2,13 @@
 import type { InspectionRequest } from '../../../cluster-node/contract/inspection.ts';
 import type { ExportPage, ExportRequest } from '../../contract/key-file.ts';
 import type { KeySearch, KeySize, KeySizes, KeySizesRequest, KeysFound } from '../../contract/key-search.ts';
-import type { EtcdClient } from '../etcd/client.ts';
+import { type EtcdClient, rangeOfPrefix } from '../etcd/client.ts';
 import { askNodes } from './ask-nodes.ts';
-import { cursorOf, rawOf, rawOfCursor, textOfRaw } from './key-forms.ts';
+import { bytesOf, cursorOf, rawOf, rawOfCursor, textOfRaw } from './key-forms.ts';
 import { answeredBy, type NodesFor } from './nodes-to-ask.ts';
 
 const MOST_FOLDERS = 200;
-const EXPORTED_AT_ONCE = 5000;
+const EXPORTED_AT_ONCE = 10_000;
 
 export async function findKeys(nodesFor: NodesFor, search: KeySearch): Promise<KeysFound> {
   const { inValues, deleted, limit } = search;
@@ -23,12 +23,16 @@ export async function exportKeys(nodesFor: NodesFor, asked: ExportRequest): Prom
   const { value: page, member } = await askNodes(nodes, async (client) => {
     const scan = scanOf(asked);
     const all = { ...scan, text: '', inValues: false, deleted: false, withValues: true, limit: EXPORTED_AT_ONCE };
+    const counting = { countOnly: true, serializable: scan.serializable, revision: BigInt(asked.revision ?? 0) };
+    const isFirst = asked.from === null || asked.revision === null;
+    const counted = isFirst ? await client.range({ ...rangeOfPrefix(bytesOf(asked.prefix)), ...counting }) : null;
     // Without a revision, the keys of one answer may be of several.
-    const now = () => client.range({ key: Uint8Array.of(0), countOnly: true, serializable: scan.serializable });
-    return client.inspect('Find', { ...all, revision: asked.revision ?? Number((await now()).header?.revision) });
+    const revision = asked.revision ?? Number(counted?.header?.revision);
+    const found = await client.inspect('Find', { ...all, revision, pageBytes: asked.pageBytes });
+    return { ...found, total: counted === null ? undefined : Number(counted.count) };
   });
   const pairs = page.found.map(({ key, value, lease }) => ({ key: textOfRaw(key), value, lease }));
-  return { ...answeredBy(member), revision: page.revision, pairs, next: cursorOf(page.next) };
+  return { ...answeredBy(member), revision: page.revision, pairs, next: cursorOf(page.next), total: page.total };
 }
 
 export async function sizesOfKeys(nodesFor: NodesFor, asked: KeySizesRequest): Promise<KeySizes> {

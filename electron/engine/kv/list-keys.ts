@@ -1,15 +1,14 @@
-/**
- * Lists keys below a prefix and groups them into folders. The client API has no folders. So keys are read in pages, and
- * if a folder continues after a page, the rest of it is only counted.
- */
+/** Lists keys below a prefix, and groups them into folders. */
 import type { KeyValue } from '../../../cluster-node/contract/etcd/kv.ts';
 import type { RangeResponse } from '../../../cluster-node/contract/etcd/rpc.ts';
 import { keyText } from '../../contract/key-text.ts';
 import type { KeyEntry } from '../../contract/kv.ts';
+import { EtcdCallError } from '../etcd/call-error.ts';
 import { type EtcdClient, keyAfter, rangeOfPrefix } from '../etcd/client.ts';
+import { textOfRaw } from './key-forms.ts';
 
 /** Maximum number of pages for one answer. `next` says where to continue. */
-const MOST_PERIODS = 24;
+const MOST_PAGES = 24;
 
 export interface Listing {
   readonly prefix: Uint8Array;
@@ -35,14 +34,39 @@ interface Folder {
 }
 
 /** Rejects with EtcdCallError. */
-export async function listKeys(client: Pick<EtcdClient, 'range'>, listing: Listing): Promise<Listed> {
+export async function listKeys(client: EtcdClient, listing: Listing): Promise<Listed> {
+  const { prefix, delimiter, from, limit, revision, serializable } = listing;
+  if (delimiter === null) return listByRanges(client, listing);
+  const raw = (bytes: Uint8Array) => Buffer.from(bytes).toString('latin1');
+  const where = { prefix: raw(prefix), delimiter: raw(delimiter), from: from && raw(from) };
+  try {
+    const page = await client.inspect('List', { ...where, limit, serializable, revision: Number(revision) || null });
+    const entries = page.entries.map(
+      (one): KeyEntry =>
+        'key' in one
+          ? { kind: 'key', ...one, key: textOfRaw(one.key) }
+          : { kind: 'folder', ...one, prefix: textOfRaw(one.prefix) },
+    );
+    const next = page.next === null ? null : Buffer.from(page.next, 'latin1');
+    return { revision: BigInt(page.revision), entries, keys: page.keys, next };
+  } catch (error) {
+    if (error instanceof EtcdCallError && error.refusal === 'unknownMethod') return listByRanges(client, listing);
+    throw error;
+  }
+}
+
+/**
+ * Uses only etcd's API, which has no folders: nodes before 0.4.0 need that. If a folder continues after a page, the rest
+ * of it is only counted.
+ */
+async function listByRanges(client: EtcdClient, listing: Listing): Promise<Listed> {
   const { prefix, serializable, limit } = listing;
   const { key: first, rangeEnd } = rangeOfPrefix(prefix);
   const entries: KeyEntry[] = [];
   let { revision } = listing;
   let next: Uint8Array | null = listing.from ?? first;
   let keys: number | null = null;
-  for (let batch = 0; next !== null && entries.length < limit && batch < MOST_PERIODS; batch++) {
+  for (let batch = 0; next !== null && entries.length < limit && batch < MOST_PAGES; batch++) {
     const most = BigInt(limit - entries.length);
     const request = { key: next, rangeEnd, revision, serializable, keysOnly: true, limit: most };
     const page: RangeResponse = await client.range(request);

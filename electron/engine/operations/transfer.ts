@@ -1,6 +1,6 @@
 /** Reports the progress of a transfer: "34 MiB of 121 MiB, 8 MiB/s, 11 s left". */
 
-import { formatBytes } from '../../../cluster-node/contract/wording.ts';
+import { formatBytes, formatTimeLeft } from '../../../cluster-node/contract/wording.ts';
 import type { StepReport } from './operations.ts';
 
 export interface Transferred {
@@ -35,12 +35,8 @@ export function transferReport(report: StepReport, nowMs = () => performance.now
     const parts = [`${formatBytes(sentBytes)}${ofAll}`];
     if (bytesPerSecond > 0) {
       parts.push(`${formatBytes(bytesPerSecond)}/s`);
-      if (totalBytes !== null) parts.push(sayLeft((totalBytes - sentBytes) / bytesPerSecond));
+      if (totalBytes !== null) parts.push(formatTimeLeft((totalBytes - sentBytes) / bytesPerSecond));
     }
     report.progress(totalBytes === null || totalBytes === 0 ? 0 : sentBytes / totalBytes, parts.join(', '));
   };
-}
-
-function sayLeft(seconds: number): string {
-  return seconds < 120 ? `${Math.ceil(seconds)} s left` : `${Math.round(seconds / 60)} min left`;
 }

@@ -8,7 +8,7 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { setFlagsFromString } from 'node:v8';
+import { spareFullCollections } from '../computer/garbage.ts';
 import { type ShellCommand, ShellFragment, sh } from './basics/shell-command.ts';
 import { SshError } from './basics/ssh-error.ts';
 import {
@@ -189,15 +189,6 @@ async function send(
   if (exitCode === PLACED) onSent(totalBytes);
   else forgetBlocks(file.sha256);
   return exitCode === PLACED ? stdout.trim() : null;
-}
-
-/**
- * The V8 of Node 24 collects the whole heap after every 64 MB of buffers, which costs more than encrypting them. This
- * is not set at the start, because V8 rejects code that was compiled with other flags.
- */
-function spareFullCollections(): void {
-  const isNode24 = /^13\..*-node\./.test(process.versions.v8);
-  if (isNode24) setFlagsFromString('--external-memory-accounted-in-global-limit');
 }
 
 /**

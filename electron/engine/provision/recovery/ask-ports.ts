@@ -1,10 +1,14 @@
 /** Asks the members' client ports whether the cluster still serves. SSH may be cut while clients are served. */
 import type { ConsoleTls } from '../../certificates/cluster-keys.ts';
+import { EtcdCallError } from '../../etcd/call-error.ts';
 import { EtcdClient } from '../../etcd/client.ts';
+import { limitMs } from '../../failures/limits.ts';
 import { endpointOf, type StoredMember } from '../../store/records.ts';
 import { failedInTls } from '../apply/not-serving.ts';
 
 const TIMEOUTS = { callMs: 2000, connectMs: 1000 };
+/** For a port that accepted the connection, and was slow with the handshake. */
+const SLOW_TIMEOUTS = { callMs: limitMs.reports, connectMs: limitMs.reports };
 
 export interface PortAnswers {
   /** Names of the nodes that answered a linearizable read. */
@@ -17,11 +21,17 @@ type Asked = Pick<StoredMember, 'name' | 'address' | 'clientPort'>;
 
 /** Never throws. */
 export async function askPorts(members: readonly Asked[], tls: ConsoleTls): Promise<PortAnswers> {
-  const ask = async (member: Asked) => {
-    const client = new EtcdClient({ endpoint: endpointOf(member), tls }, TIMEOUTS);
+  const ask = async (member: Asked, timeouts = TIMEOUTS) => {
+    const client = new EtcdClient({ endpoint: endpointOf(member), tls }, timeouts);
     await client.get('synod/verify/').finally(() => client.close());
   };
-  const answers = await Promise.allSettled(members.map(ask));
+  const askTwice = (member: Asked) =>
+    ask(member).catch((error: unknown) => {
+      if (error instanceof EtcdCallError && error.isSilence && error.kind === 'notSent')
+        return ask(member, SLOW_TIMEOUTS);
+      throw error;
+    });
+  const answers = await Promise.allSettled(members.map(askTwice));
   const namesWith = (holds: (answer: PromiseSettledResult<void>) => boolean) =>
     members.filter((_, at) => answers[at] !== undefined && holds(answers[at])).map(({ name }) => name);
   return {

@@ -68,16 +68,21 @@ async function fetchInputs(
   let snapshot: string | null = null;
   let revisionBump: number | undefined;
   const entries: string[] = [];
-  const reading = () => {
+  const reading = (totalBytes: number | null = null) => {
     const tell = transferReport(at.report);
-    return { ...at, onBytes: (sentBytes: number) => tell({ sentBytes, totalBytes: null }) };
+    return { ...at, onBytes: (sentBytes: number) => tell({ sentBytes, totalBytes }) };
   };
   if (base?.survey.snapshot) {
     const { source } = base;
     snapshot = 'seed' in source ? source.seed : join(work, 'snapshot');
     if ('seed' in source) revisionBump = source.revisionBump;
     else if ('backup' in source) await extract(source.backup, snapshot);
-    else await download(parts, { folder: source, what: base.survey.snapshot, to: snapshot }, reading());
+    else
+      await download(
+        parts,
+        { folder: source, what: base.survey.snapshot, to: snapshot },
+        reading(base.survey.snapshot.bytes),
+      );
   }
   for (const [{ source }, slots] of takes) {
     if (slots.length === 0 || !('on' in source)) continue;

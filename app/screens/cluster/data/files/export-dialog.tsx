@@ -15,17 +15,18 @@ export function ExportDialog(
 ) {
   const { clusterId, clusterName: cluster, asKnownBy } = props;
   const [prefix, setPrefix] = useState(props.folder);
-  const [readSoFar, setReadSoFar] = useState(0);
+  const [progress, setProgress] = useState('');
   const isStopped = useRef(false);
   const save = async (prefix: string) => {
     isStopped.current = false;
+    setProgress('Reading the first keys…');
     const parts: Blob[] = [];
     let last = { keys: 0, revision: 0 };
     const asked = { clusterId, cluster, asKnownBy, prefix, revision: null };
     for await (const part of exportParts((page) => calls.kv.export.call(page), asked)) {
       if (isStopped.current) return null;
       parts.push(new Blob([part.text]));
-      setReadSoFar(part.keys);
+      setProgress(part.progress);
       last = part;
     }
     const name = `${cluster}-${prefix.slice(0, 60)}-${last.revision}.json`.replace(/[^\w.]+/g, '-');
@@ -41,7 +42,7 @@ export function ExportDialog(
       testId="export-run"
       order={keyProblem(prefix) === null ? prefix : null}
       run={save}
-      progress={<Busy>{plural(readSoFar, 'key')} read…</Busy>}
+      progress={<Busy>{progress}</Busy>}
       onStop={() => (isStopped.current = true)}
       isDone={(outcome) => outcome !== null}
       renderResult={(outcome) => <output className="[overflow-wrap:anywhere]">{outcome}</output>}
