@@ -10,6 +10,7 @@
  *   lost-majority  `cluster recover` with 100 MB, after two hosts of three lost power
  *   changes    whether create, failover, restore and recover keep every write, also when they are killed
  *   far        whether every job works over a thin line, on busy hosts and with a large store
+ *   large-store  a backup, a snapshot for etcdctl and a first page of 2 million keys, beside etcd
  *   backups    what a scheduled backup of 500 MB costs clients and the node
  *   large-backup  a backup of 6 GiB goes from one node to SeaweedFS and back; the memory of the sender
  *   site-lost  encrypted backups go to SeaweedFS, all hosts and the console are lost, and a new console restores
@@ -57,6 +58,7 @@ const suites: Readonly<Record<string, Suite>> = {
   },
   changes: { load: async () => (await import('./changes/suite.ts')).benchChanges, file: 'changes/suite.ts' },
   far: { load: async () => (await import('./far/suite.ts')).benchFar, file: 'far/suite.ts' },
+  'large-store': { load: async () => (await import('./large-store.ts')).benchLargeStore, file: 'large-store.ts' },
   backups: { load: async () => (await import('./backups/cost.ts')).benchBackups, file: 'backups/cost.ts' },
   'large-backup': { load: async () => (await import('./backups/large.ts')).benchLargeBackup, file: 'backups/large.ts' },
   'site-lost': {

@@ -98,6 +98,8 @@ async function measureOnce(cluster: BenchCluster, { work, count }: Load) {
   return {
     ...figures,
     'all nodes CPU µs/op': (usedMs * 1000) / operations,
+    // The client's work is the same for every build, so this cancels most of the machine's changing speed.
+    "nodes' CPU ÷ client's": usedMs / clientCpuMs,
     'client CPU µs/op': (clientCpuMs * 1000) / operations,
   };
 }

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"sort"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -43,7 +44,10 @@ var works = map[string]func(count int){
 	"prefixes":    prefixes,
 	"list":        list,
 	"beside-list": besideList,
-	"single":      single,
+	"single":      smallPuts(1),
+	"puts-16":     smallPuts(16),
+	"puts-64":     smallPuts(64),
+	"puts-256":    smallPuts(256),
 	"renew":       renew,
 	"large":       large,
 }
@@ -209,6 +213,10 @@ func listObjects(client *clientv3.Client, pageSize int64, objects int) {
 
 func list(count int) {
 	objects, client := haveObjects(count), connect(endpoints)
+	// Brings each etcd's file into memory.
+	for _, endpoint := range endpoints {
+		listObjects(connect([]string{endpoint}), 500, objects)
+	}
 	measure(objects, func() { listObjects(client, 500, objects) }, milliseconds)
 }
 
@@ -217,11 +225,19 @@ func besideList(count int) {
 	measureBeside(endpoints, objects, func() { listObjects(client, 10_000, objects) })
 }
 
-func single(count int) {
-	client, value := connect(endpoints), randomValue(smallBytes)
-	measureRate(count, func() {
-		inParallel(1, count, func(at int) { put(client, fmt.Sprint("/single/", at%1000), value) })
-	})
+func smallPuts(callers int) func(count int) {
+	return func(count int) {
+		client, value, tookMs := connect(endpoints), randomValue(smallBytes), make([]float64, count)
+		measureRate(count, func() {
+			inParallel(callers, count, func(at int) {
+				began := time.Now()
+				put(client, fmt.Sprint("/small/", at%1000), value)
+				tookMs[at] = milliseconds(time.Since(began))
+			})
+			sort.Float64s(tookMs)
+			figures["p99 ms"] = tookMs[count*99/100]
+		})
+	}
 }
 
 // Starts the watchers, spread over the nodes. The group is done when each has got its number of events, in order.

@@ -56,7 +56,10 @@ const electionRows = [
 ].map((row) => ({ ...row, clusters: 'go-elections' }));
 
 export const clientRows: readonly ClientRow[] = [
-  goRow({ name: 'single', work: 'small puts of a single caller', unit: 'a second', wanted: 1 }, () => 5000),
+  goRow({ name: 'single', work: 'small puts of a single caller', unit: 'a second', wanted: 1.3 }, () => 2000),
+  goRow({ name: 'puts-16', work: 'small puts of 16 callers', unit: 'a second', wanted: 1.8 }, () => 10_000),
+  goRow({ name: 'puts-64', work: 'small puts of 64 callers', unit: 'a second', wanted: 2.2 }, () => 15_000),
+  goRow({ name: 'puts-256', work: 'small puts of 256 callers', unit: 'a second', wanted: 3 }, () => 20_000),
   goRow(
     {
       name: 'create',

@@ -7,11 +7,13 @@
  *   --rounds N     how often each row is measured (3); the table has the medians
  *   --megabytes N  the size of the store in the sized rows (30)
  *   --short        a fifth of the work: shows that a row runs, but its figures are not those of the manual
+ *   --beside COMMIT  also the nodes of this commit, in the same rounds. Compare their CPU time: it varies less than rates
  *   --alone        without etcd
  *   --json         for machines
  */
 import { cpus, loadavg } from 'node:os';
 import { inspect, parseArgs } from 'node:util';
+import { releasedBundle } from '../../fixtures/released-bundle.ts';
 import { installEtcd } from '../../setup/etcd.ts';
 import { ETCD } from '../../etcd/real-etcd.ts';
 import { goObstacle } from '../go-program.ts';
@@ -53,6 +55,10 @@ export async function benchClients(args: readonly string[]): Promise<void> {
     const isForGo = group.startsWith('go');
     for (const start of options.alone ? [startSynodCluster] : [startEtcdCluster, startSynodCluster])
       clusters.push(await start(3, { hasClientTls: isForGo }));
+    if (options.beside !== undefined) {
+      const earlier = await startSynodCluster(3, { hasClientTls: isForGo, bundle: releasedBundle(options.beside) });
+      clusters.push({ ...earlier, name: options.beside });
+    }
     if (isForGo) await measureLoad(bench, { work: 'warm-up', count: WARM_UP_CALLS * options.share, rounds: 1 });
   };
   for (const [group, rows] of Map.groupBy(options.rows, (row) => row.clusters)) {
@@ -103,6 +109,7 @@ function parseOptions(args: readonly string[]) {
       only: { type: 'string', default: names.join(',') },
       rounds: { type: 'string', default: '3' },
       megabytes: { type: 'string', default: '30' },
+      beside: { type: 'string' },
       short: flag,
       alone: flag,
       json: flag,

@@ -11,7 +11,6 @@ import { accessSchema, Ledger, type Write } from '../changes/ledger.ts';
 import type { Operator } from '../changes/operator.ts';
 
 const NAME = 'bench';
-const DATA = ['--data-dir', '/srv/data'];
 const CONFIRM = ['--confirm', NAME];
 const DRILL = `name: far
 steps:
@@ -38,12 +37,12 @@ export interface Site {
 export async function doJobs({ lab, folder, writerProgram, keys, operator, nextOperator, job }: Site): Promise<void> {
   const hosts = lab.hosts.slice(0, 3);
   const names = hosts.map(({ name }) => name).join();
-  await job('create', () => operator.run(['cluster', 'create', NAME, '--hosts', names, '--place', 'system', ...DATA]));
+  await job('create', () => operator.run(['cluster', 'create', NAME, '--hosts', names, '--place', 'system']));
   const access = accessSchema.parse(await operator.run(['cluster', 'access', NAME]));
   const { ca, cert, key } = access.tls;
   const [endpoint = ''] = access.endpoints;
   const atSwitch = (...words: string[]) => run(['env', ...lab.atSwitch, ...words], { timeoutMs: 3_600_000 });
-  await atSwitch(process.execPath, join(import.meta.dirname, 'fill.ts'), String(keys), endpoint, ca, cert, key);
+  await atSwitch(process.execPath, join(import.meta.dirname, 'fill.ts'), String(keys), '1500', endpoint, ca, cert, key);
   using ledger = new Ledger(writerProgram, access, lab.atSwitch);
   const check = async (on: readonly LabHost[], mayLose = (_write: Write) => false) => {
     assert.deepEqual(
@@ -80,7 +79,7 @@ export async function doJobs({ lab, folder, writerProgram, keys, operator, nextO
   });
   await job('upgrade', () => nextOperator.run(['cluster', 'apply', NAME, '--yes']));
   await check(hosts);
-  const replace = ['cluster', 'replace-node', NAME, 'node-3', lab.host(4).name, ...DATA, '--yes'];
+  const replace = ['cluster', 'replace-node', NAME, 'node-3', lab.host(4).name, '--yes'];
   await job('replace', () => nextOperator.run(replace));
   const isAfterCheck = ofPresentDataSince(Date.now());
   await check(hosts.slice(0, 2));

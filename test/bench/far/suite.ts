@@ -1,6 +1,7 @@
 /**
  * `npm run bench -- far`: an operator's jobs on hosts of the lab (which takes root), while etcd's Go client writes. Each
  * row has a job's seconds, or its failure. No acknowledged write may be lost. The commands' steps go to stderr.
+ * The rows `builtin` and `openssh` upload the bytes of the row `plain ssh`.
  *
  *   --only CONDITION  far: the console is behind 1 Mbit/s, 200 ms and 1 % loss each way
  *                     busy: each host has a tenth of a core
@@ -21,6 +22,7 @@ import { Operator } from '../changes/operator.ts';
 import { buildGoProgram } from '../go-program.ts';
 import { type Condition, conditions } from './conditions.ts';
 import { doJobs, type Site } from './jobs.ts';
+import { compareUploads } from './transfers.ts';
 
 const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const;
 const refuse = (why: string) => Object.assign(new Error(why), { code: 'ERR_PARSE_ARGS' });
@@ -33,7 +35,7 @@ export async function benchFar(args: readonly string[]): Promise<void> {
   const chosen = Object.entries(conditions).filter(([name]) => name === (values.only ?? name));
   if (chosen.length === 0) throw refuse(`no condition "${values.only}"`);
   if (!/^[1-9]\d*000$/.test(values.keys ?? '1000')) throw refuse('--keys takes whole thousands');
-  for (const [condition, { begin, keys }] of chosen) {
+  for (const [condition, usual] of chosen) {
     const job: Site['job'] = async (name, work) => {
       const beganAtMs = performance.now();
       const failure = await work().then(() => null, String);
@@ -42,12 +44,16 @@ export async function benchFar(args: readonly string[]): Promise<void> {
       process.stdout.write(`${values.json ? JSON.stringify({ condition, job: name, seconds, failure }) : line}\n`);
       if (failure !== null) process.exitCode = 1;
     };
-    const sized = { begin, keys: Number(values.keys ?? keys) };
+    const sized = { ...usual, keys: Number(values.keys ?? usual.keys) };
     await job('no loss', () => play(sized, job, values['small-runtime'] ?? false));
   }
 }
 
-async function play({ begin, keys }: Condition, job: Site['job'], hasSmallRuntime: boolean): Promise<void> {
+async function play(
+  { begin, keys, uploadBytes }: Condition,
+  job: Site['job'],
+  hasSmallRuntime: boolean,
+): Promise<void> {
   await using ending = new AsyncDisposableStack();
   const folder = ending.adopt(makeStateDir(), (path) => rmSync(path, { recursive: true, force: true }));
   const writerProgram = join(folder, 'writer');
@@ -56,15 +62,15 @@ async function play({ begin, keys }: Condition, job: Site['job'], hasSmallRuntim
   cpSync(join(root, 'package.json'), join(folder, 'package.json'));
   const operatorOf = (build: string) => new Operator(join(folder, 'state'), copyBuild(folder, build, hasSmallRuntime));
   const [operator, nextOperator] = [operatorOf('a'), operatorOf('b')];
-  const dataDiskMiB = 2048 + Math.ceil(keys / 80);
-  const lab = ending.use(
-    await startLab({ hosts: Array.from({ length: 4 }, () => ({ dataDiskMiB, systemDiskMiB: dataDiskMiB })) }),
-  );
+  // The data lies there too, because the lab's data disk costs much CPU.
+  const systemDiskMiB = 2048 + Math.ceil(keys / 80);
+  const lab = ending.use(await startLab({ hosts: Array.from({ length: 4 }, () => ({ systemDiskMiB })) }));
   for (const { name, address, keyPath, fingerprints } of lab.hosts) {
     const login = ['--address', address, '--user', 'ops', '--key', keyPath, '--fingerprint', fingerprints[0] ?? ''];
     await operator.run(['host', 'add', name, ...login]);
   }
   await begin(lab);
+  if (uploadBytes !== undefined) await compareUploads({ lab, folder, job }, uploadBytes);
   await doJobs({ lab, folder, writerProgram, keys, operator, nextOperator, job });
 }
 

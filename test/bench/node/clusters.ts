@@ -84,7 +84,7 @@ export async function startSynodCluster(
   }
   for (const node of cluster.nodes) node.start(node.configPath, bundle);
   const clientFiles = hasClientTls ? await writeClientFiles(cluster.root, cluster.authority) : null;
-  const nodes = cluster.nodes.map((node) => synodNode(node, clientFiles));
+  const nodes = cluster.nodes.map((node) => synodNode(node, clientFiles, bundle));
   const transfer = (from: BenchNode, to: BenchNode) => transferSynod(cluster, { from, to });
   return led({ name: 'synod', nodes, transfer, close: () => cluster.close() });
 }
@@ -113,7 +113,7 @@ function writePair(stem: string, { certificate, key }: KeyPair): void {
   writeFileSync(`${stem}.key`, key, { mode: 0o600 });
 }
 
-function synodNode(node: TestNode, clientFiles: ClientFiles | null): BenchNode {
+function synodNode(node: TestNode, clientFiles: ClientFiles | null, bundle?: string): BenchNode {
   return {
     clientFiles,
     name: node.member.name,
@@ -121,7 +121,7 @@ function synodNode(node: TestNode, clientFiles: ClientFiles | null): BenchNode {
     clientPort: node.member.clientPort,
     hasEnded: () => node.hasEnded,
     pid: () => Promise.resolve(node.pid),
-    start: () => node.start(),
+    start: () => node.start(node.configPath, bundle),
     kill: () => node.kill(),
   };
 }

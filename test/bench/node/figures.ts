@@ -42,10 +42,11 @@ export function rowsOf(samples: readonly Sample[]): Row[] {
 }
 
 export function tableOf(rows: readonly Row[]): string {
-  const lines = [['', '', 'etcd', 'synod', 'ratio', 'etcd min-max', 'synod min-max']];
+  const names = [...new Set(['etcd', 'synod', ...rows.flatMap(({ values }) => Object.keys(values))])];
+  const lines = [['', '', ...names, 'ratio', ...names.map((name) => `${name} min-max`)]];
   let last = '';
   for (const { scenario, figure, values, ratio } of rows) {
-    const cells = [values['etcd'], values['synod']];
+    const cells = names.map((name) => values[name]);
     const medians = cells.map((value) => (value ? short(value.median) : '-'));
     const ranges = cells.map((value) => (value ? `${short(value.min)}-${short(value.max)}` : '-'));
     lines.push([

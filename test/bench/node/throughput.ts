@@ -27,8 +27,8 @@ export interface ThroughputOptions {
 }
 
 const WARM_UP_MS = 700;
-/** At rest all nodes together take less than this share of a core, with their probes of each other. */
-const REST_LOAD = 0.45;
+/** At rest a node takes less than this share of a core on average, with its probes of the others. */
+const REST_LOAD = 0.075;
 const REST_LOOK_MS = 500;
 const REST_DEADLINE_MS = 60_000;
 const names: Record<WorkloadKind, string> = {
@@ -90,7 +90,7 @@ export async function atRest(clusters: readonly BenchCluster[]): Promise<void> {
   const deadlineMs = performance.now() + REST_DEADLINE_MS;
   for (let before = usedMs(); performance.now() < deadlineMs; before = usedMs()) {
     await sleep(REST_LOOK_MS);
-    if (usedMs() - before < REST_LOOK_MS * REST_LOAD) return;
+    if (usedMs() - before < REST_LOOK_MS * REST_LOAD * pids.length) return;
   }
 }
 

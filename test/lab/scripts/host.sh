@@ -13,6 +13,8 @@ disks() {
   mkdir -p "$folder"/{data,root,disk,system}
   if [ "$KIND" = full ]; then
     [ -f "$folder/system.img" ] || { truncate -s "${SYSTEM_MIB:-2048}M" "$folder/system.img"; mkfs.ext4 -q -m0 -F -E lazy_itable_init=1,lazy_journal_init=1 "$folder/system.img"; }
+    # A large disk gives freed blocks back to this machine.
+    [ "${SYSTEM_MIB:-0}" -le 8192 ] || tune2fs -o discard "$folder/system.img" >/dev/null
     [ -f "$folder/data.img" ] || { truncate -s "${DATA_MIB}M" "$folder/data.img"; mkfs.ext4 -q -m0 -F "$folder/data.img"; }
     mountpoint -q "$folder/disk" || sick_disk
     mount -o loop,errors=remount-ro "$folder/system.img" "$folder/system"
