@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { firstConfiguration } from '../../contract/configuration.ts';
 import { KeyValueMachine } from '../../machine/machine.ts';
 import { Alarms } from '../events/alarms.ts';
@@ -60,16 +60,4 @@ test.for([
     new Uint8Array(0),
   );
   expect(taken).toBe(Number(isTaken));
-});
-
-test.for([
-  { slotMs: 2, snapshots: 1 },
-  { slotMs: 0.5, snapshots: 0 },
-])('a slot every $slotMs ms brings $snapshots extra snapshots', ({ slotMs, snapshots }) => {
-  let [taken, slot] = [0, 15_000];
-  const keeper = keeperAt(slot, { snapshots: { take: () => taken++ } });
-  const clock = vi.spyOn(performance, 'now').mockImplementation(() => slot * slotMs);
-  onTestFinished(() => clock.mockRestore());
-  while (slot < 17_000) keeper.apply(++slot, new Uint8Array(0));
-  expect(taken).toBe(snapshots);
 });

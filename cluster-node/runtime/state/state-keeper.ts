@@ -5,14 +5,10 @@
 import type { Slot } from '../../contract/ballot.ts';
 import type { Configuration } from '../../contract/configuration.ts';
 import type { KeyValueMachine, Progress } from '../../machine/machine.ts';
-import { AGREED_SLOT_INTERVAL } from '../../machine/snapshot-schedule.ts';
 import type { Alarms } from '../events/alarms.ts';
 import { configurationAfter, type Membership } from '../members/membership.ts';
 import type { ReplicaCheck } from './replica-check.ts';
 import type { InstalledState, Snapshots } from './snapshots.ts';
-
-/** If agreed slots follow each other faster, extra snapshots would delay too many puts. The pause after the burst brings one. */
-const BURST_MS = 1024;
 
 export interface StateParts {
   readonly membership: Membership;
@@ -31,7 +27,6 @@ export class StateKeeper {
   readonly #parts: StateParts;
   /** States built from peers' snapshots, by slot. */
   readonly #prepared = new Map<Slot, InstalledState>();
-  #agreedSlotAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(machine: KeyValueMachine, parts: StateParts) {
     this.#machine = machine;
@@ -52,17 +47,10 @@ export class StateKeeper {
     const configuration = configurationAfter(membership.configuration, value);
     if (configuration !== membership.configuration) onConfiguration(configuration, slot + 1);
     check.onApplied(slot, this.#machine.checksum);
-    const isInBurst = slot % AGREED_SLOT_INTERVAL === 0 && this.#msSinceAgreedSlot() < BURST_MS;
     // Beside earlier releases, a snapshot in between would trim the log beyond every snapshot that they could supply.
-    const isDue = this.#machine.isSnapshotDue || (this.#machine.isExtraSnapshotDue && !isInBurst);
+    const isDue = this.#machine.isSnapshotDue || this.#machine.isExtraSnapshotDue;
     if (isDue && (this.#machine.isSnapshotScheduled || !this.#parts.hasOlderMember())) this.takeSnapshot();
     return applied;
-  }
-
-  #msSinceAgreedSlot(): number {
-    const beforeMs = this.#agreedSlotAtMs;
-    this.#agreedSlotAtMs = performance.now();
-    return this.#agreedSlotAtMs - beforeMs;
   }
 
   /** Only while no entry is unfinished. */
