@@ -15,7 +15,7 @@ export async function pageOfJournal(unit: string, request: LogPageRequest): Prom
     env: { ...process.env, LC_ALL: 'C.UTF-8' },
   });
   const lines = createInterface({ input: child.stdout });
-  const patience = patienceWith([child.pid], limitMs.answer, () => {
+  const patience = patienceWith({ pids: [child.pid] }, 1.5 * limitMs.answer, () => {
     child.kill('SIGKILL');
     lines.close();
   });

@@ -1,4 +1,4 @@
-/** How long the agent waits without progress, in milliseconds. `still-working.ts` stretches that for a slow process. */
+/** How long the agent waits without progress, in milliseconds. `still-working.ts` stretches waits for a known process. */
 export const limitMs = {
   /** For a disk's figure in a sample, which goes without it then. */
   diskInSample: 300,

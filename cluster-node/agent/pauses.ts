@@ -61,7 +61,8 @@ async function holdIn(nodeId: string, node: ProcessIdentity, words: readonly str
     why ??= HOLDER_ENDS.get(code) ?? `the process that holds the pause ended with ${signal ?? code}`;
   });
   const beganAtMs = performance.now();
-  const hasEnded = await pollUntil(() => why !== null || isStopped(node), limitMs.answer, [holder.pid, node.pid]);
+  const working = { pids: [holder.pid, node.pid], orDisk: true };
+  const hasEnded = await pollUntil(() => why !== null || isStopped(node), limitMs.answer, working);
   if (hasEnded && why === null) return;
   // The holder first resumes the node if it has paused it meanwhile.
   holder.kill('SIGTERM');

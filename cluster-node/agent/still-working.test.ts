@@ -26,9 +26,9 @@ it('waits longer for a process that runs than for one that is gone, and says so 
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const ended: string[] = [];
-  patienceWith([2 ** 22 + 1], 1000, () => ended.push('gone'));
+  patienceWith({ pids: [2 ** 22 + 1] }, 1000, () => ended.push('gone'));
   // This process runs while it reads its own state.
-  patienceWith([process.pid], 1000, () => ended.push('running'));
+  patienceWith({ pids: [process.pid] }, 1000, () => ended.push('running'));
   vi.advanceTimersByTime(10_000);
   expect([ended, takeSlowWait(), takeSlowWait()]).toEqual([['gone'], true, false]);
   vi.advanceTimersByTime(600_000);

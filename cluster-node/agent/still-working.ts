@@ -15,14 +15,19 @@ export async function isStillWorking(pid: number, forMs: number): Promise<boolea
   return cpuTicksOf(pid) - before >= BUSY_TICKS;
 }
 
-type Pids = readonly (number | undefined)[];
+interface Working {
+  readonly pids: readonly (number | undefined)[];
+  /** Waiting for a disk counts too. A disk that hangs looks the same, so this is only for waits that end anyway. */
+  readonly orDisk?: boolean;
+}
 
 let hasStretched = false;
 
-/** A wait that is stretched while one of these processes runs, or waits for a CPU or for a page of its disk. */
-export function patienceWith(pids: Pids, limitMs: number, onEnd: () => void): Patience {
+/** A wait that is stretched while one of these processes runs or waits for a CPU. */
+export function patienceWith({ pids, orDisk }: Working, limitMs: number, onEnd: () => void): Patience {
+  const states = orDisk ? ['R', 'D'] : ['R'];
   const isSlow = () => {
-    const isOneSlow = pids.some((pid) => ['R', 'D'].includes(parseProcessStat(readProc(`${pid}/stat`))?.state ?? ''));
+    const isOneSlow = pids.some((pid) => states.includes(parseProcessStat(readProc(`${pid}/stat`))?.state ?? ''));
     hasStretched ||= isOneSlow;
     return isOneSlow;
   };
@@ -37,9 +42,13 @@ export function takeSlowWait(): boolean {
 }
 
 /** Asks until `isDone`. False if the patience with these processes ends first. */
-export async function pollUntil(isDone: () => boolean, limitMs: number, pids: Pids = []): Promise<boolean> {
+export async function pollUntil(
+  isDone: () => boolean,
+  limitMs: number,
+  working: Working = { pids: [] },
+): Promise<boolean> {
   const late = new AbortController();
-  const patience = patienceWith(pids, limitMs, () => late.abort());
+  const patience = patienceWith(working, limitMs, () => late.abort());
   try {
     for (; !isDone(); await pause(POLL_MS)) if (late.signal.aborted) return false;
     return true;

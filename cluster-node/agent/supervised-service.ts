@@ -243,7 +243,7 @@ async function endProcess(folder: SupervisedFolder, node: ProcessIdentity): Prom
 }
 
 function endsWithin(process: ProcessIdentity, timeoutMs: number): Promise<boolean> {
-  return pollUntil(() => !isAlive(process), timeoutMs, [process.pid]);
+  return pollUntil(() => !isAlive(process), timeoutMs, { pids: [process.pid] });
 }
 
 async function killNode(folder: SupervisedFolder): Promise<{ killedPid: number }> {

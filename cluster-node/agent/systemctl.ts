@@ -33,8 +33,8 @@ export function runSystemctl(call: SystemctlCall): Promise<string> {
       if (error === null) return resolve(stdout);
       reject(error.killed === true ? tooLate(command, call.timeoutMs) : toolFailure(command, error, stderr));
     });
-    const working = call.timeoutMs > limitMs.answerInSample ? [child.pid, SYSTEMD_PID] : [];
-    const patience = patienceWith(working, call.timeoutMs, () => child.kill('SIGKILL'));
+    const pids = call.timeoutMs > limitMs.answerInSample ? [child.pid, SYSTEMD_PID] : [];
+    const patience = patienceWith({ pids }, call.timeoutMs, () => child.kill('SIGKILL'));
   });
 }
 

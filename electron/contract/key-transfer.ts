@@ -81,7 +81,8 @@ export async function* exportParts(
   yield partOf('\n]}\n');
 }
 
-function sayProgress({ keys, bytes, seconds }: Record<'keys' | 'bytes' | 'seconds', number>, total = keys): string {
+function sayProgress({ keys, bytes, seconds }: Record<'keys' | 'bytes' | 'seconds', number>, total?: number): string {
+  if (total === undefined) return `${keys.toLocaleString('en-US')} keys`;
   const done = `${keys.toLocaleString('en-US')} of ${total.toLocaleString('en-US')} keys`;
   if (keys === 0) return done;
   return `${done}, ${formatBytes(bytes / seconds)}/s, ${formatTimeLeft(((total - keys) * seconds) / keys)}`;

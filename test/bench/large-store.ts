@@ -62,6 +62,8 @@ export async function benchLargeStore(args: readonly string[]): Promise<void> {
     await measure('cluster backup', 'synod', [...synod, 'cluster', 'backup', 'bench', '--to', file]);
     await measure('kv list', 'synod', [...synod, 'kv', 'list', 'data/']);
   }
+  const ofEtcd = samples.filter(({ cluster, scenario }) => cluster === 'etcd' && scenario === 'snapshot save');
+  samples.push(...ofEtcd.map((sample) => ({ ...sample, scenario: 'cluster backup' })));
   process.stdout.write(`${tableOf(rowsOf(samples))}\nBeside ${peerName()}. Below 1, Synod is better.\n`);
 }
 

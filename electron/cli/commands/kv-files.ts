@@ -25,7 +25,7 @@ import { Interrupted, printResult, UsageError } from '../context.ts';
 import { storedCluster } from '../find.ts';
 import { localPath } from '../local-path.ts';
 import { clearLive, isTerminal, printData, showLive } from '../output.ts';
-import { onFirstInterrupt } from '../signals.ts';
+import { interrupt, onFirstInterrupt } from '../signals.ts';
 import { readBytes } from '../text-input.ts';
 import { answered, parseKey, previewedOptions, read, readOptions, whereOf } from './data.ts';
 
@@ -54,7 +54,14 @@ export const keyFileCommands = [
         const text = `${counted(keys, 'key')} of revision ${revision} ${keys === 1 ? 'is' : 'are'} in ${path}.`;
         return printResult(given, { path, keys, revision }, () => text);
       }
-      for await (const { text } of parts) await printData(text);
+      try {
+        for await (const { text, progress } of parts) {
+          await printData(text);
+          if (isTerminal('stderr') && !isTerminal('stdout')) showLive([progress]);
+        }
+      } finally {
+        clearLive();
+      }
     },
   }),
   command('kv import <file>', {
@@ -166,5 +173,7 @@ async function save(parts: AsyncIterator<ExportPart>, path: string): Promise<Pic
     await rm(aside, { force: true });
     clearLive();
     stopListening();
+    // Otherwise the process would wait for the page that is on its way.
+    if (pressed.signal.aborted) interrupt();
   }
 }

@@ -24,8 +24,10 @@ export async function exportKeys(nodesFor: NodesFor, asked: ExportRequest): Prom
     const scan = scanOf(asked);
     const all = { ...scan, text: '', inValues: false, deleted: false, withValues: true, limit: EXPORTED_AT_ONCE };
     const counting = { countOnly: true, serializable: scan.serializable, revision: BigInt(asked.revision ?? 0) };
-    const isFirst = asked.from === null || asked.revision === null;
-    const counted = isFirst ? await client.range({ ...rangeOfPrefix(bytesOf(asked.prefix)), ...counting }) : null;
+    const count = () => client.range({ ...rangeOfPrefix(bytesOf(asked.prefix)), ...counting });
+    // A node that is shut to clients counts nothing, but gives its keys.
+    const total = () => (asked.from === null ? count().catch(() => null) : null);
+    const counted = await (asked.revision === null ? count() : total());
     // Without a revision, the keys of one answer may be of several.
     const revision = asked.revision ?? Number(counted?.header?.revision);
     const found = await client.inspect('Find', { ...all, revision, pageBytes: asked.pageBytes });

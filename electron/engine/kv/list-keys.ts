@@ -50,7 +50,10 @@ export async function listKeys(client: EtcdClient, listing: Listing): Promise<Li
     const next = page.next === null ? null : Buffer.from(page.next, 'latin1');
     return { revision: BigInt(page.revision), entries, keys: page.keys, next };
   } catch (error) {
-    if (error instanceof EtcdCallError && error.refusal === 'unknownMethod') return listByRanges(client, listing);
+    const refusal = error instanceof EtcdCallError && error.refusal;
+    // A range keeps its revision while it is read.
+    if (refusal === 'unknownMethod' || (refusal === 'compacted' && revision === 0n))
+      return listByRanges(client, listing);
     throw error;
   }
 }

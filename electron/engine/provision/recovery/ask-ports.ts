@@ -6,9 +6,10 @@ import { limitMs } from '../../failures/limits.ts';
 import { endpointOf, type StoredMember } from '../../store/records.ts';
 import { failedInTls } from '../apply/not-serving.ts';
 
-const TIMEOUTS = { callMs: 2000, connectMs: 1000 };
+/** Long enough for one lost packet while connecting. */
+const TIMEOUTS = { callMs: 2000, connectMs: 2500, isPatient: true };
 /** For a port that accepted the connection, and was slow with the handshake. */
-const SLOW_TIMEOUTS = { callMs: limitMs.reports, connectMs: limitMs.reports };
+const SLOW_TIMEOUTS = { ...TIMEOUTS, connectMs: limitMs.reports };
 
 export interface PortAnswers {
   /** Names of the nodes that answered a linearizable read. */
