@@ -58,6 +58,14 @@ const answerSchema = z.object({
       ),
     })
     .optional(),
+  ata_device_statistics: z
+    .object({
+      pages: z.array(
+        z.object({ number: count, table: z.array(z.object({ offset: count, value: count })).default([]) }),
+      ),
+    })
+    .optional()
+    .catch(undefined),
   nvme_smart_health_information_log: z.record(z.string(), z.unknown()).optional(),
   scsi_grown_defect_list: count,
   scsi_percentage_used_endurance_indicator: count,
@@ -74,13 +82,19 @@ const MOST_ATTRIBUTES = 64;
 export function parseDrive(json: string, at: DriveAddress): Drive {
   const answer = parse(answerSchema, json, inOneSpelling);
   if (!answer) return unknownDrive(at, 'smartctl gave an answer that is not understood');
-  const attributes = [...ofAta(answer), ...ofNvme(answer), ...ofScsi(answer)].slice(0, MOST_ATTRIBUTES);
+  const attributes = [...ofAtaStatistics(answer), ...ofAta(answer), ...ofNvme(answer), ...ofScsi(answer)].slice(
+    0,
+    MOST_ATTRIBUTES,
+  );
   const passed = answer.smart_status?.passed ?? null;
+  const model = answer.model_name ?? answer.scsi_model_name ?? null;
+  if (passed !== false && isRaidVolume({ model }))
+    return { ...unknownDrive(at, 'it is the volume of a RAID controller, which hides its drives'), model };
   return {
     device: at.device,
     type: answer.device?.type ?? at.type,
     protocol: answer.device?.protocol ?? null,
-    model: answer.model_name ?? answer.scsi_model_name ?? null,
+    model,
     serial: answer.serial_number ?? null,
     capacityBytes: answer.user_capacity?.bytes ?? null,
     powerOnHours: answer.power_on_time?.hours ?? null,
@@ -90,6 +104,11 @@ export function parseDrive(json: string, at: DriveAddress): Drive {
     attributes,
     ...(passed === null && attributes.length === 0 ? whyNot(answer) : { unknown: null }),
   };
+}
+
+/** Such a volume says that it is well, whatever the state of its drives. */
+export function isRaidVolume({ model }: Pick<Drive, 'model'>): boolean {
+  return /logical volume|raid|\bperc\b|^(lsi|avago|broadcom|adaptec|asr\d*|smc)\b/i.test(model ?? '');
 }
 
 export function unknownDrive({ device, type }: DriveAddress, why: string): Drive {
@@ -111,6 +130,12 @@ function whyNot({ smartctl }: Answer): Pick<Drive, 'unknown' | 'obstacle'> {
     return { obstacle: 'needsRoot', unknown: 'its SMART data can be read by root only' };
   if (/STANDBY|SLEEP/.test(said)) return { obstacle: 'asleep', unknown: 'it sleeps, and is not woken for this' };
   return { unknown: said === '' ? 'it gives no SMART data' : `smartctl says: ${said}` };
+}
+
+/** The "Percentage Used Endurance Indicator" of ACS-3. */
+function ofAtaStatistics({ ata_device_statistics: statistics }: Answer): Drive['attributes'] {
+  const used = statistics?.pages.find(({ number }) => number === 7)?.table.find(({ offset }) => offset === 8)?.value;
+  return used === undefined ? [] : [plain('ata-percentage-used', 'percentage-used', used)];
 }
 
 function ofAta({ ata_smart_attributes }: Answer): Drive['attributes'] {

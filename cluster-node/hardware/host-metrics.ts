@@ -1,6 +1,7 @@
 /** What a node knows of its host, for Prometheus. What it cannot read has no series. */
 import { hostParts } from '../contract/host-report.ts';
-import { lifeUsedKeys, meaningOf } from '../judgement/drive-meaning.ts';
+import { meaningOf } from '../judgement/drive-meaning.ts';
+import { lifeUsedPercent } from '../judgement/drive-wear.ts';
 import type { Exposition } from '../metrics/exposition.ts';
 import type { HostWatch } from './host-watch.ts';
 
@@ -58,9 +59,10 @@ function putDrives(text: Exposition, { drives: { fresh, report } }: HostWatch): 
   put(text, ['synod_drive_passed', 'Whether a drive passes its own assessment.'], passing);
   const heat = drives.map(({ at, celsius }): Row => [at, celsius]);
   put(text, ['synod_drive_temperature_celsius', 'Temperature of a drive.'], heat);
-  const wear = drives.flatMap(({ at, attributes }) =>
-    attributes.filter(({ key }) => lifeUsedKeys.includes(key)).map(({ value }): Row => [at, value / 100]),
-  );
+  const wear = drives.map((drive): Row => {
+    const used = lifeUsedPercent(drive);
+    return [drive.at, used === null ? null : used / 100];
+  });
   put(text, ['synod_drive_life_used_ratio', 'Used share of the rated write endurance.'], wear);
   const defects = drives.flatMap((drive) =>
     drive.attributes

@@ -113,12 +113,30 @@ it('calls a rise bad, also across a restart, until it is accepted', async () => 
 
 it('keeps a bad drive bad while it sleeps, is silent or is gone, until a new one has its place', async () => {
   const host = new Host();
-  await host.read(drive(0, { passed: false }), drive(0, { serial: 'B', device: '/dev/nvme1' }));
-  expect(await host.read({ ...silent, obstacle: 'asleep' })).toEqual([BAD]);
+  const other = drive(0, { serial: 'B', device: '/dev/nvme1' });
+  await host.read(drive(0, { passed: false }), other);
+  expect(await host.read({ ...silent, obstacle: 'asleep' }, other)).toEqual([BAD]);
   expect(host.watch.report.findings[0]?.text).toBe('SMART says that it is failing.');
-  expect(await host.read(silent)).toEqual([BAD]);
+  expect(await host.read(silent, other)).toEqual([BAD]);
   expect(await host.read(drive(0, { serial: 'B' }))).toEqual([BAD]);
   expect(await host.read(drive(0, { serial: 'C' }))).toEqual([]);
+});
+
+it('calls a sound drive bad when it vanishes, but not when no drive can be asked', async () => {
+  const host = new Host();
+  expect(await host.read(drive(0))).toEqual([]);
+  host.source = () => Promise.resolve({ found: [], unknown: 'no smartctl', atUnixMs: 1 });
+  expect(await host.pass()).toEqual([]);
+  expect(await host.read()).toEqual([BAD]);
+  expect(host.watch.report.findings[0]?.text).toBe('It no longer answers. Its serial number is A.');
+  await host.watch.acceptDrives({});
+  expect(await host.read()).toEqual([]);
+});
+
+it('finds an array whose last disk has failed', async () => {
+  const host = new Host();
+  host.put('mdstat', 'md0 : broken raid1 sda1[0]\n      100 blocks [2/1] [U_]\n');
+  expect(await host.pass()).toEqual(['bad array md0']);
 });
 
 it('forgets a bad drive that is gone when that is accepted, but not one that fails', async () => {

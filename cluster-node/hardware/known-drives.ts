@@ -1,10 +1,11 @@
 /**
- * What a node remembers of its host's drives. A drive that was bad stays so while it does not answer, because that is
+ * What a node remembers of its host's drives. A drive that no longer answers is bad, because that is
  * how drives die. It is forgotten when a new one has its place, or when an operator accepts its absence. Pure.
  */
 import * as z from 'zod';
 import { type Drive, type DriveBaseline, driveBaselineSchema, driveSchema } from '../contract/hardware.ts';
 import type { DriveReading } from '../contract/host-report.ts';
+import { isRaidVolume } from '../formats/smartctl.ts';
 import { baselineOf, identityOf, judgeDrive, nameOf } from '../judgement/drive-verdict.ts';
 import type { HostReason } from '../judgement/host-troubles.ts';
 
@@ -14,6 +15,8 @@ const knownDriveSchema = z.object({
   baseline: driveBaselineSchema,
   /** It gave no answer at the last reading, and did not sleep. */
   isSilent: z.boolean(),
+  /** It was silent in a reading that reached all drives. Missing in files before 0.4.0. */
+  isGone: z.boolean().optional(),
 });
 export type KnownDrive = z.infer<typeof knownDriveSchema>;
 
@@ -21,7 +24,8 @@ export const keptDrivesSchema = z.object({ formatVersion: z.literal(1), drives: 
 
 const MOST_KNOWN = 128;
 
-export function afterReading(known: readonly KnownDrive[], { found, atUnixMs }: DriveReading): KnownDrive[] {
+export function afterReading(known: readonly KnownDrive[], reading: DriveReading): KnownDrive[] {
+  const { found, atUnixMs } = reading;
   const before = new Map(known.map((one) => [identityOf(one.drive), one]));
   const answering = found.filter(({ unknown }) => unknown === null);
   const present = answering.map((drive) => ({
@@ -35,7 +39,12 @@ export function afterReading(known: readonly KnownDrive[], { found, atUnixMs }: 
   const sleeps = (drive: Drive) => found.some((now) => now.obstacle === 'asleep' && isAtSamePlace(now, drive));
   const absent = known
     .filter(({ drive }) => !answering.some((now) => succeeds(now, drive)))
-    .map((one) => ({ ...one, isSilent: !sleeps(one.drive) }));
+    // Releases before 0.4.0 took volumes for drives.
+    .filter(({ drive }) => !isRaidVolume(drive))
+    .map((one) => {
+      const isSilent = !sleeps(one.drive);
+      return { ...one, isSilent, isGone: isSilent && (one.isGone === true || reading.unknown === null) };
+    });
   return [...present, ...absent].slice(0, MOST_KNOWN);
 }
 
@@ -54,12 +63,13 @@ export function afterAccepting(
     });
 }
 
-export function driveReasons({ drive, baseline, isSilent }: KnownDrive): readonly HostReason[] {
+export function driveReasons({ drive, baseline, isSilent, isGone }: KnownDrive): readonly HostReason[] {
   const { reasons } = judgeDrive(drive, baseline);
   if (!isSilent) return reasons;
   const bad = reasons.find(({ level }) => level === 'bad');
-  if (bad === undefined) return [];
-  const text = `It no longer answers. The last report was: “${bad.text}”`;
+  if (bad === undefined && !isGone) return [];
+  const serial = drive.serial === null ? '' : ` Its serial number is ${drive.serial}.`;
+  const text = `It no longer answers.${serial}${bad === undefined ? '' : ` The last report was: “${bad.text}”`}`;
   const nextStep = "Replace the drive. If you have removed it, accept the changes of the host's drives.";
   return [{ level: 'bad', subject: nameOf(drive), text, nextStep }];
 }

@@ -13,7 +13,9 @@ function isContainer(block: string): boolean {
 
 export function parseMdstat(mdstat: string): Raid[] {
   return mdstat.split(/\n(?=md\S* :)/).flatMap((block) => {
-    const head = /^(md\S*) : (active|inactive)(?: \([^)]*\))*(?: (raid\d+|linear|multipath|faulty))?/m.exec(block);
+    const head = /^(md\S*) : (active|inactive|broken)(?: \([^)]*\))*(?: (raid\d+|linear|multipath|faulty))?/m.exec(
+      block,
+    );
     const [, name, state, level] = head ?? [];
     if (name === undefined || isContainer(block)) return [];
     const [, disks, working] = /\[(\d+)\/(\d+)\] \[[U_]+\]/.exec(block) ?? [];

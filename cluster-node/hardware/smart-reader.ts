@@ -5,7 +5,7 @@
 import { execFile } from 'node:child_process';
 import { access, readdir, readFile } from 'node:fs/promises';
 import type { Drive, Drives } from '../contract/hardware.ts';
-import { type DriveAddress, parseDrive, parseScan, smartctlQuestion } from '../formats/smartctl.ts';
+import { type DriveAddress, isRaidVolume, parseDrive, parseScan, smartctlQuestion } from '../formats/smartctl.ts';
 import { type BehindController, controllersIn, isAskedElsewhere, typesBehind } from './controllers.ts';
 
 const QUESTION_MS = 10_000;
@@ -51,7 +51,11 @@ export async function readDrives(parts: SmartParts = realParts): Promise<Drives>
   // Volumes of these controllers report nothing; their drives are queried through the controller.
   const elsewhere = new Set(disks.filter(isAskedElsewhere).map(({ name }) => `/dev/${name}`));
   const scanned = parseScan(scan).filter(({ device }) => !elsewhere.has(device));
-  for (const address of scanned) if (!isOver()) found.push(await ask(parts, address));
+  for (const address of scanned) {
+    if (isOver()) break;
+    const drive = await ask(parts, address);
+    found.push(...(isRaidVolume(drive) ? await drivesOfVolume(parts, { volume: drive, scanned }, isOver) : [drive]));
+  }
   for (const { device, types } of controllers)
     for (const numbered of types) found.push(...(await askBehind(parts, { device, types: numbered }, isOver)));
   const known = new Set(scanned.map(({ device }) => device));
@@ -85,6 +89,18 @@ function onceEach(drives: readonly Drive[]): Drive[] {
 async function ask({ run }: SmartParts, address: DriveAddress): Promise<Drive> {
   const type = address.type === 'auto' ? [] : ['--device', address.type];
   return parseDrive((await run([...smartctlQuestion, ...type, address.device])) ?? '', address);
+}
+
+/** The volume itself is listed only if it fails, or if none of its drives can be seen. */
+async function drivesOfVolume(
+  parts: SmartParts,
+  { volume, scanned }: { volume: Drive; scanned: readonly DriveAddress[] },
+  isOver: () => boolean,
+): Promise<Drive[]> {
+  const types = typesBehind('', volume.model ?? '').filter((type) => type.includes(','));
+  const areScanned = scanned.some(({ type }) => types.includes(type.replace('sat+', '')));
+  const behind = areScanned ? [] : await askBehind(parts, { device: volume.device, types }, isOver);
+  return volume.passed !== false && (areScanned || behind.length > 0) ? behind : [volume, ...behind];
 }
 
 /** Queries a disk that smartctl's scan missed: directly first, then with the controller types that may be behind it. */

@@ -149,6 +149,3 @@ export function causeOf({ key, name }: { readonly key: string; readonly name: st
   if (key === 'ata-199') return 'cable';
   return counters.has(key) ? 'use' : 'drive';
 }
-
-/** Attributes with the used share of the drive's lifetime, in percent. */
-export const lifeUsedKeys: readonly string[] = ['nvme-percentage-used', 'scsi-percentage-used'];

@@ -1,6 +1,7 @@
 /** Judges a drive by its self-assessment, its attributes, and their changes since the baseline. */
 import type { Drive, DriveBaseline, DriveHealth } from '../contract/hardware.ts';
-import { type Cause, causeOf, criticalWarnings, lifeUsedKeys, meaningOf, TOO_HOT_EXCEPTION } from './drive-meaning.ts';
+import { type Cause, causeOf, criticalWarnings, meaningOf, TOO_HOT_EXCEPTION } from './drive-meaning.ts';
+import { lifeUsedPercent } from './drive-wear.ts';
 import type { HostReason } from './host-troubles.ts';
 
 export interface DriveVerdict {
@@ -132,9 +133,9 @@ function thresholds({ attributes }: Drive): Omit<HostReason, 'subject'>[] {
   });
 }
 
-function life({ attributes }: Drive): Omit<HostReason, 'subject'>[] {
-  const used = attributes.find(({ key }) => lifeUsedKeys.includes(key))?.value;
-  if (used === undefined || used < LIFE_WARN_PERCENT) return [];
+function life(drive: Drive): Omit<HostReason, 'subject'>[] {
+  const used = lifeUsedPercent(drive);
+  if (used === null || used < LIFE_WARN_PERCENT) return [];
   const level = used >= LIFE_BAD_PERCENT ? 'bad' : 'warn';
   return [{ level, text: `${used} % of its rated write endurance is used up.`, nextStep: replace }];
 }

@@ -25,7 +25,9 @@ export class HostFigures {
   /** Reads the figures that may block on the disk, for the next `take`. Throws the system's error. */
   async lookAtDisk(): Promise<void> {
     this.#device ??= devicePattern((await stat(this.#dataDir)).dev);
-    const { bavail, blocks, bsize, files, ffree } = await statfs(this.#dataDir);
+    const { bavail, bfree, blocks: all, bsize, files, ffree } = await statfs(this.#dataDir);
+    // Without root's reserve, as in the percentage of `df`.
+    const blocks = all - bfree + bavail;
     const bytes = { totalBytes: blocks * bsize, freeBytes: bavail * bsize };
     this.space = { mountPoint: this.#dataDir, ...bytes, inodesTotal: files, inodesFree: ffree };
     this.#diskUsedRatio = blocks > 0 ? 1 - bavail / blocks : null;

@@ -99,6 +99,17 @@ describe('looking for drives', () => {
     expect(asked).not.toContain('/dev/sda');
   });
 
+  it('asks behind a volume that the scan lists, and never calls the volume well', async () => {
+    const volume = { smartctl: {}, scsi_model_name: 'HPE LOGICAL VOLUME', smart_status: { passed: true } };
+    const table = {
+      '--scan-open': JSON.stringify({ devices: [{ name: '/dev/sda', type: 'scsi' }] }),
+      'scsi /dev/sda': JSON.stringify(volume),
+    };
+    expect((await readDrives(answers(table, []).parts)).found).toMatchObject([{ device: '/dev/sda', passed: null }]);
+    const { parts } = answers({ ...table, 'cciss,1 /dev/sda': capture('smart-megaraid.json') }, []);
+    expect((await readDrives(parts)).found).toMatchObject([{ model: 'TOSHIBA AL15SEB24EQY' }]);
+  });
+
   it('tries the types of the controller where smartctl finds nothing', async () => {
     const table = { 'megaraid,2 /dev/sda': capture('smart-megaraid.json') };
     const { parts, asked } = answers(table, [{ name: 'sda', vendor: 'AVAGO', model: 'MR9361' }]);

@@ -125,11 +125,11 @@ export class HostSampler {
   }
 }
 
-/** `freeBytes` is what an ordinary user may still write. */
+/** `freeBytes` is what an ordinary user may still write. The total leaves out root's reserve, as the percentage of `df` does. */
 async function spaceOf(mountPoint: string): Promise<Space> {
   const found = await statfs(mountPoint);
   return {
-    totalBytes: found.blocks * found.bsize,
+    totalBytes: (found.blocks - found.bfree + found.bavail) * found.bsize,
     freeBytes: found.bavail * found.bsize,
     // btrfs and some others do not count inodes.
     inodesTotal: found.files > 0 ? found.files : null,

@@ -171,9 +171,19 @@ function unknownsOf({ hardware, drives, verdicts, clock }: HostFindings): HostHe
     { subject: 'arrays', why: hardware ? hardware.raids.unknown : late },
     { subject: 'drives', why: drives ? drives.unknown : late },
     { subject: 'clock', why: clock.doubtMs === null ? 'its offset was measured in one direction only' : null },
-    ...verdicts.map(({ drive }) => ({ subject: `drive ${drive.device}`, why: drive.unknown })),
+    ...unknownDrives(verdicts),
   ];
   return sections.flatMap(({ subject, why }) => (why === null ? [] : [{ subject, why }]));
+}
+
+/** Drives that are unknown for the same reason share a line. */
+function unknownDrives(verdicts: HostFindings['verdicts']) {
+  const drives = verdicts.map(({ drive }) => drive);
+  const byReason = Map.groupBy(drives, ({ device, unknown }) => unknown?.replaceAll(device, '') ?? null);
+  return [...byReason.values()].map((same) => ({
+    subject: `drive${same.length > 1 ? 's' : ''} ${[...new Set(same.map(({ device }) => device))].join(', ')}`,
+    why: same[0]?.unknown ?? null,
+  }));
 }
 
 function hottest(hardware: Hardware | null): number | null {
