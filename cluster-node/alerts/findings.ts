@@ -101,6 +101,7 @@ function evidenceOf({ cluster, self, members, reports, hasStoodStill, atUnixMs }
       },
       absence: null,
       isDiskHanging: votes && vitals.writePendingMs >= DISK_HANGS_AFTER_MS,
+      slowSyncMs: vitals.slowSyncMs,
       hasStoodStill: hasStoodStill && memberSlot === self,
     };
   });

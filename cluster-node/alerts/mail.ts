@@ -122,12 +122,20 @@ function failureOf(error: MailError): SendFailure {
   return undelivered(kind, message);
 }
 
+/** RFC 2047. Nine characters always fit into an encoded word. */
+export function headerText(text: string): string {
+  const line = text.replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]/gu, '?');
+  if (!/[^ -~]|=\?/.test(line)) return line;
+  const words = (line.match(/.{1,9}/gu) ?? []).map((part) => `=?UTF-8?B?${Buffer.from(part).toString('base64')}?=`);
+  return words.join('\r\n ');
+}
+
 function composed({ from, to }: MailReceiver, { id, subject, text }: Mail): string {
   const body = Buffer.from(`${text}\n`.replaceAll('\n', '\r\n')).toString('base64');
   return [
     `From: Synod <${from}>`,
     `To: ${to.join(',\r\n ')}`,
-    `Subject: ${subject.replaceAll(/[^ -~]/g, '?').slice(0, 900)}`,
+    `Subject: ${headerText(subject.slice(0, 900))}`,
     `Date: ${new Date().toUTCString().replace('GMT', '+0000')}`,
     `Message-ID: <${id}@${from.split('@').at(-1)}>`,
     'Auto-Submitted: auto-generated',

@@ -27,6 +27,7 @@ export interface Item {
   readonly endedAtUnixMs: number | null;
 }
 
+const ZERO_WIDTH_SPACE = '\u200b';
 const DESKTOP = 'synod://console';
 /** Alertmanager ends an alert that was not repeated for so long. */
 const VALID_MS = 900_000;
@@ -101,6 +102,13 @@ export function textOf(items: readonly Item[], sender: Sender, leftOut = 0): str
   return [...paragraphs, `Sent by ${sender.node}. Console: ${linkOf(sender)}`].join('\n\n');
 }
 
+/** Clients choose names that reach alerts. This breaks what a chat tool would make a mention or a link of. */
+export function forChat(item: Item): Item {
+  const inert = (text: string) =>
+    text.replaceAll('<', '‹').replaceAll(/@|\](?=[(:])|(https?|ftp|mailto)(?=:)|www(?=\.)/gi, `$&${ZERO_WIDTH_SPACE}`);
+  return { ...item, summary: inert(item.summary), lines: item.lines.map(inert) };
+}
+
 /** The same from every node and in every attempt, so that a mailbox can drop a copy whose confirmation was lost. */
 export function messageIdOf(items: readonly Item[], receiver: string): string {
   const facts = items.map(({ labels, sinceUnixMs, endedAtUnixMs }) => [labels, sinceUnixMs, endedAtUnixMs]);
@@ -137,7 +145,7 @@ export function webhookBody(items: readonly Item[], sender: Sender, receiver: st
     commonAnnotations: sharedBy(alerts.map(({ annotations }) => annotations)),
     externalURL: linkOf(sender),
     alerts,
-    text: textOf(items, sender),
+    text: textOf(items.map(forChat), sender),
   };
 }
 

@@ -56,6 +56,15 @@ test('an outage that changes its kind, with alarms at all nodes, pages once', as
   expect(told(site)).toEqual(['+ orders refuses puts', '- orders refused puts']);
 });
 
+test('writes that time out on slow disks are paged as that', async () => {
+  const site = await calm();
+  const serving = { ...quiet, writesTimeOutForMs: 9000 };
+  for (const slot of [1, 2, 3]) site.extras.set(slot, { slowSyncMs: 2800, serving });
+  await site.run(40);
+  const lines = site.messages.flatMap(({ notices }) => notices.flatMap((notice) => itemOf(notice, SENDER).lines));
+  expect(lines.join()).toMatch(/Main cause: all 3 nodes have a slow disk.*What to do: Find what slows the disk/);
+});
+
 test('each of several long outages pages', async () => {
   const site = await calm();
   await freeze(site, [2, 3], [16, 20, 5]);

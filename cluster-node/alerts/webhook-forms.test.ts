@@ -7,6 +7,7 @@ import * as z from 'zod';
 import { formatByAddress, type HttpReceiver } from '../contract/alert-settings.ts';
 import { deliver } from './deliver.ts';
 import { testItem } from './message.ts';
+import { webhookForms } from './webhook-forms.ts';
 
 const sender = { clusterId: 'c-1', cluster: 'orders', node: 'node-1', consoleUrl: undefined };
 const item = { ...testItem(sender, 0), lines: ['ü'.repeat(600), 'What to do'] };
@@ -74,4 +75,12 @@ test('a short rate limit is waited out, and a refusal has a cause', async () => 
   expect((await post({}, { statuses: [429, 200] })).failure).toBeNull();
   expect((await post({}, { statuses: [401] })).failure?.cause).toBe('token');
   expect((await post({}, { statuses: [400] })).failure?.cause).toBe('wrongFormat');
+});
+
+test.for(Object.entries(webhookForms))("a client's name makes no mention or link in %s", ([, form]) => {
+  const name = '<!channel> @all <users/all> <at>a</at> [b](c) https://d.example www.e.example';
+  const body = form([{ ...item, summary: name, lines: [name] }], sender, 'chat');
+  const shown = JSON.stringify('text' in body ? body.text : body);
+  expect(shown).toMatch(/channel.*synod:\/\/console/);
+  expect(shown).not.toMatch(/<|@all|\]\(|https:|www\./);
 });

@@ -1,6 +1,6 @@
 /** The body for each format of webhook. Chat tools refuse a message that is too long, so the last alerts are shortened. */
 import type { WebhookFormat } from '../contract/alert-settings.ts';
-import { type Item, type Sender, textOf, webhookBody } from './message.ts';
+import { forChat, type Item, type Sender, textOf, webhookBody } from './message.ts';
 
 const DISCORD_CHARACTERS = 2000;
 /** Google Chat takes 32,000 bytes, and Teams 28 KB with the card around the text. */
@@ -43,7 +43,7 @@ function textBlocks(paragraph: string) {
 
 /** From the end, alerts first lose their details, and then are only counted. */
 function textWithin(characters: number, items: readonly Item[], sender: Sender): string {
-  const shown = [...items];
+  const shown = items.map(forChat);
   const text = () => textOf(shown, sender, items.length - shown.length);
   while (text().length > characters && shown.length > 1) {
     const at = shown.findLastIndex(({ lines }) => lines.length > 0);

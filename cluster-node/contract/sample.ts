@@ -100,6 +100,8 @@ const nodeClaimsSchema = z.object({
   fsyncLatency: latencySchema,
   /** How long the log's current write has taken so far; 0: there is none. Nodes of earlier releases do not report this. */
   writePendingMs: z.number().min(0).optional(),
+  /** What a sync takes, while the node finds its disk slow. */
+  slowSyncMs: z.number().min(0).optional(),
   /**
    * Numbers of the log's last record that is synced now, and of the last one that this process found at its start, with the
    * damaged places before that. Nodes of earlier releases do not report this.

@@ -14,6 +14,7 @@ import { Tally } from '../../recorder/tally.ts';
 import { damageAlarms } from '../../storage/log/damage.ts';
 import type { Storage } from '../../storage/storage.ts';
 import { hasServed } from '../../contract/generation.ts';
+import { RecentSyncs } from './recent-syncs.ts';
 import { WorkMeter } from './work-meter.ts';
 
 export class NodeMeters {
@@ -25,6 +26,7 @@ export class NodeMeters {
   readonly fsyncSinceStart = new Histogram();
   /** How late the event loop ran the node's ticks. A node that stalls misses heartbeats. */
   readonly #lag = new LatencyWindow();
+  readonly recentSyncs = new RecentSyncs();
   readonly work = new WorkMeter();
   readonly snapshotSyncs = new Histogram();
   /** For the flight recorder, whose intervals are not those of a console. */
@@ -49,6 +51,7 @@ export class NodeMeters {
   /** One group commit. */
   onSync(tookMs: number): void {
     this.#fsync.record(tookMs);
+    this.recentSyncs.record(tookMs);
     this.tally.onSync(tookMs);
     this.fsyncSinceStart.record(tookMs);
   }
@@ -138,6 +141,7 @@ export function nodeGlance(sources: SampleSources): NodeGlance {
     revision: machine.revision,
     keys: machine.keyCount,
     writePendingMs: Math.round(storage.writingForMs(performance.now())),
+    slowSyncMs: meters.recentSyncs.slowMs,
     log: {
       syncedUpTo: storage.syncedUpTo,
       foundUpTo: storage.foundUpTo,
