@@ -1,13 +1,13 @@
 /** Compares the keys of a backup with those of a cluster. Keeps a digest of each value, not the value. */
 import { hash } from 'node:crypto';
-import { closeSync, openSync, readSync } from 'node:fs';
+import { closeSync, createReadStream, openSync, readSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { BoltReader } from '../../../cluster-node/formats/bolt-reader.ts';
 import { readChanges, readState } from '../../../cluster-node/formats/etcd-buckets.ts';
 import { SnapshotKeys } from '../../../cluster-node/formats/snapshot-keys.ts';
 import type { BackupContent } from '../../contract/backup.ts';
 import type { KeyChanges } from '../../contract/restore.ts';
-import { readBackup } from './backup-file.ts';
+import { MAGIC } from './backup-file.ts';
 
 /** The digest of each key's value. Keys are Latin-1 texts, which keep any bytes. */
 type KeyDigests = Map<string, string>;
@@ -29,12 +29,15 @@ const CHANGES_AT_ONCE = 4096;
 const textOf = (key: Uint8Array) => Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
 const digestOf = (value: Uint8Array) => hash('sha1', value, 'base64');
 
-/** `content`: what `readBackup` has found in the file. Throws FailureError `badBackup`. */
+/** `content`: what `readBackup` has found in the file. */
 export async function keysOfBackup(path: string, content: BackupContent): Promise<Restored> {
   if ('format' in content && content.format === 'etcd') return keysOfDatabase(path, content.snapshotBytes);
   const keys: KeyDigests = new Map();
   const reader = new SnapshotKeys((key, value) => keys.set(textOf(key), digestOf(value)));
-  await readBackup(path, (bytes) => Promise.resolve(reader.add(bytes)));
+  // The file has just been verified, and hashing costs more than all the rest.
+  const start = 'format' in content ? 0 : MAGIC.length;
+  const pieces = createReadStream(path, { start, end: start + content.snapshotBytes - 1, highWaterMark: 1 << 20 });
+  for await (const bytes of pieces as AsyncIterable<Buffer>) reader.add(bytes);
   return { keys, isAuthEnabled: reader.isAuthEnabled };
 }
 

@@ -70,7 +70,7 @@ export class Seeds {
   async take(
     clusterId: string,
     { path: backupPath, revisionBump }: Pick<RestoreRequest, 'path' | 'revisionBump'>,
-    generation = 1,
+    { generation = 1, onPiece }: { generation?: number; onPiece?: (bytes: Uint8Array) => void } = {},
   ): Promise<{ seed: SeedFile; manifest: BackupContent }> {
     const path = this.pathOf(clusterId, generation);
     const aside = `${path}.part`;
@@ -78,7 +78,10 @@ export class Seeds {
     const file = await open(aside, 'w', 0o600);
     let manifest: BackupContent;
     try {
-      manifest = await readBackup(backupPath, (bytes) => file.writeFile(bytes));
+      manifest = await readBackup(backupPath, (bytes) => {
+        onPiece?.(bytes);
+        return file.writeFile(bytes);
+      });
       await file.sync();
     } finally {
       await file.close();

@@ -3,6 +3,7 @@ import { formatBytes, formatDuration, roughly } from '../../../../cluster-node/c
 import type { BackupContent } from '../../../contract/backup.ts';
 import { readBackup } from '../../backup/backup-file.ts';
 import { keysOfBackup } from '../../backup/backup-keys.ts';
+import { transferReport } from '../../operations/transfer.ts';
 import { type Advice, advice } from '../../status/advice.ts';
 import { utcTime } from '../../status/wording.ts';
 import { generationOf, type StoredCluster } from '../../store/records.ts';
@@ -64,9 +65,16 @@ async function fromBackup(
     backup,
     warnings: doubtsAbout(backup, cluster),
     keys: () => keysOfBackup(path, backup),
-    async makeSeed() {
+    async makeSeed({ run }, { report }) {
+      const tell = transferReport(report);
+      let sentBytes = 0;
+      const onPiece = ({ length }: Uint8Array) => {
+        run.signal.throwIfAborted();
+        tell({ sentBytes: (sentBytes += length), totalBytes: backup.snapshotBytes });
+      };
+      const generation = generationOf(cluster) + 1;
       const order = { path, revisionBump: 0 };
-      const { seed, manifest } = await parts.seeds.take(cluster.clusterId, order, generationOf(cluster) + 1);
+      const { seed, manifest } = await parts.seeds.take(cluster.clusterId, order, { generation, onPiece });
       if (seed.sha256 !== backup.snapshotSha256) throw outdated(cluster.name, `${file} was replaced`);
       return { seed, revision: manifest.revision };
     },
