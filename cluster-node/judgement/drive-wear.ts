@@ -4,7 +4,7 @@
  */
 import type { Drive } from '../contract/hardware.ts';
 
-const STANDARD = ['nvme-percentage-used', 'scsi-percentage-used', 'ata-percentage-used'];
+const STANDARD = new Set(['nvme-percentage-used', 'scsi-percentage-used', 'ata-percentage-used']);
 const LIFE_LEFT = /life(time)?_(left|remain)|remaining_life/i;
 const LIFE_USED = /life(time)?_used/i;
 /** smartctl gives these names to unknown drives too, and some of those always report 0. */
@@ -16,7 +16,7 @@ const MOST_BY_MAKER = 99;
 
 /** null: the drive does not say. */
 export function lifeUsedPercent({ attributes, isFlash }: Pick<Drive, 'attributes' | 'isFlash'>): number | null {
-  const standard = attributes.find(({ key }) => STANDARD.includes(key));
+  const standard = attributes.find(({ key }) => STANDARD.has(key));
   if (standard !== undefined) return standard.value;
   const figures = isFlash === false ? [] : attributes.flatMap((attribute) => usedByMaker(attribute) ?? []);
   return figures.length === 0 ? null : Math.min(MOST_BY_MAKER, Math.max(...figures));

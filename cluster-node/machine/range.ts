@@ -124,7 +124,8 @@ export function* select(store: Store, request: RangeRequest, selecting: Selectin
     onKept?.(refs.length - before);
     if (from === null || refs.length >= wanted) break;
   }
-  while (known === undefined && from !== null) {
+  if (known !== undefined) from = null;
+  while (from !== null) {
     const some = store.countSome(from, endOf(request), { revision, atMost: SELECTED / 2 });
     count += some.count;
     from = some.next;

@@ -31,6 +31,7 @@ const LAST_CHANCE_MS = 500;
 const MAX_UNREAD_BYTES = 64 * 1024;
 /** Pings also come with messages, thousands in a second. */
 const PONG_AGAIN_MS = 200;
+const TLS_RECORD_BYTES = 16 * 1024;
 const PONG = encodeFrame({ kind: 'pong' });
 
 export interface InboundServerOptions {
@@ -51,6 +52,8 @@ export interface InboundServerOptions {
   readonly tls: PeerTls;
   /** This member has connected and was accepted. */
   readonly onWelcome: (from: MemberAddress, hello: Hello) => void;
+  /** A part of a large message has come. */
+  readonly onArriving?: (from: MemberSlot) => void;
   readonly onMessage: (from: MemberSlot, message: PeerMessage | DigestFrame | MemberCallFrame, bytes: number) => void;
   readonly onSnapshotConnection: (from: MemberSlot, socket: Socket) => void;
   /** Its certificate is the cluster's, but may be of any node or user. Missing: it is closed. */
@@ -124,6 +127,11 @@ export class InboundServer {
       return onBackupConnection(socket);
     }
     const onData = (chunk: Buffer): void => {
+      // On a thin link, the peer's pings wait behind a large message.
+      if (member !== 0 && chunk.length >= TLS_RECORD_BYTES) {
+        this.#pong(socket);
+        this.#options.onArriving?.(member);
+      }
       try {
         for (const body of splitter.push(chunk)) {
           const frame = decodeFrame(body);
@@ -185,14 +193,18 @@ export class InboundServer {
     if (flaw !== null) throw new Refusal(flaw);
   }
 
+  /** A peer that keeps pinging and reads nothing gets no more answers. */
+  #pong(socket: tls.TLSSocket): void {
+    const nowMs = performance.now();
+    if (nowMs - (this.#pongedAtMs.get(socket) ?? -Infinity) < PONG_AGAIN_MS) return;
+    this.#pongedAtMs.set(socket, nowMs);
+    if (socket.writable && socket.writableLength < MAX_UNREAD_BYTES) socket.write(PONG);
+  }
+
   #onFrame(socket: tls.TLSSocket, member: MemberSlot, { frame, bytes }: { frame: Frame; bytes: number }): void {
-    // A peer that keeps pinging and reads nothing gets no more answers.
     if (frame.kind === 'ping') {
       this.#checkLog(member, frame);
-      const nowMs = performance.now();
-      if (nowMs - (this.#pongedAtMs.get(socket) ?? -Infinity) < PONG_AGAIN_MS) return;
-      this.#pongedAtMs.set(socket, nowMs);
-      if (socket.writableLength < MAX_UNREAD_BYTES) socket.write(PONG);
+      this.#pong(socket);
     } else if (frame.kind === 'hello' || frame.kind === 'refused' || frame.kind === 'pong')
       throw new Refusal(`an unexpected ${frame.kind}`);
     else this.#options.onMessage(member, frame, bytes);

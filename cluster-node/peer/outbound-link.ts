@@ -13,6 +13,7 @@ import { FrameSplitter } from './frame-splitter.ts';
 import { checkNodeIdentity, type PeerTls } from './identity.ts';
 import { OutboundQueue } from './outbound-queue.ts';
 import { isAtLeast, type PeerRelease } from '../contract/peer-release.ts';
+import { PageUnderWay } from './page-under-way.ts';
 import { releaseAt, releaseOffer } from './release.ts';
 import { smallPacketsPass } from './small-packets.ts';
 import type { ToldLength } from './told-length.ts';
@@ -53,6 +54,7 @@ export interface OutboundLinkOptions {
 }
 
 export class OutboundLink {
+  readonly page = new PageUnderWay();
   readonly #options: OutboundLinkOptions;
   readonly #queue = new OutboundQueue();
   #socket: tls.TLSSocket | null = null;
@@ -236,6 +238,7 @@ export class OutboundLink {
     const wasUp = this.#isUp;
     this.#isUp = false;
     this.#queue.clear();
+    this.page.forget();
     if (this.#isClosed) return;
     if (wasUp) this.#options.onDown(reason);
     else {

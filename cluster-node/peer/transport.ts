@@ -56,6 +56,7 @@ export interface TransportOptions {
   readonly onSuperseded: (generationId: string) => void;
   /** A node with a valid certificate is in an earlier generation of the cluster. */
   readonly onFormer?: (hello: Hello) => void;
+  readonly onArriving?: InboundServerOptions['onArriving'];
   readonly hasServed?: InboundServerOptions['hasServed'];
   /** A member connected and reported its address. If the address is new, the handler calls `reach`. */
   readonly onPlace: (nodeId: string, place: Pick<Hello, 'address' | 'peerPort'>) => unknown;
@@ -104,9 +105,11 @@ export class Transport {
         this.#links.get(memberSlot)?.link.hurry();
         if (hello.purpose === 'messages') options.onInbound(memberSlot);
       },
+      onArriving: (from) => filter.dropsFrom(from) || options.onArriving?.(from),
       onMessage: (from, message, bytes) => {
         if (filter.dropsFrom(from)) return;
         if (options.meter) options.meter.of(from).receivedBytes += bytes;
+        if (message.kind === 'heartbeatReply') this.#links.get(from)?.link.page.onHeartbeatReply(message.sequence);
         if (message.kind === 'stateDigest') options.onDigest(from, message);
         else if (message.kind === 'memberCall') options.onMemberCall(from, message);
         else options.onMessage(from, message);
@@ -152,6 +155,8 @@ export class Transport {
     if (this.#forgetful.has(to) && message.kind !== 'memberCall') return;
     const isEssential = message.kind !== 'heartbeat' && message.kind !== 'heartbeatReply';
     const frame = this.#frameOf(message);
+    if (message.kind !== 'stateDigest' && message.kind !== 'memberCall' && !link.page.admits(message, frame.length))
+      return;
     if (totals) totals.sentBytes += frame.length;
     if (this.#options.filter.delaysTo(to)) this.#sendLater(to, frame, isEssential);
     else link.send(frame, isEssential);

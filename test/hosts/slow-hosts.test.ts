@@ -11,7 +11,8 @@ import { labObstacle } from '../lab/obstacle.ts';
 import { addLabHost, buildLightResources } from './lab-fleet.ts';
 
 const obstacle = labObstacle();
-const KEYS = 20;
+/** Too few for a snapshot, so the new node gets the log. Each value takes longer than an election timeout. */
+const KEYS = 7;
 const VALUE_BYTES = 1e6;
 
 describe.skipIf(obstacle !== null)(`slow hosts (skipped: ${obstacle})`, { timeout: 600_000 }, () => {
@@ -58,9 +59,9 @@ describe.skipIf(obstacle !== null)(`slow hosts (skipped: ${obstacle})`, { timeou
     const { client } = under;
     const usual = { ...limitMs };
     onTestFinished(() => void Object.assign(limitMs, usual));
-    limitMs.catchUp = 25_000;
+    limitMs.catchUp = 30_000;
     // The copy takes 40 s.
-    await lab.host(2).limitRate(4000);
+    await lab.host(2).limitRate(1500);
     const places = { peerPort: null, clientPort: null, dataFolder: null };
     const change = { kind: 'add', clusterId, hostId: hostIds[1] ?? '', ...places } as const;
     const { operationId } = await client.clusters.changeMembers({
@@ -69,8 +70,9 @@ describe.skipIf(obstacle !== null)(`slow hosts (skipped: ${obstacle})`, { timeou
       acceptOutage: false,
       why: null,
     });
-    const shown = await Array.fromAsync(await client.operations.watch({ operationId }), (one) => JSON.stringify(one));
+    const shown: string[] = [];
+    for await (const one of await client.operations.watch({ operationId })) shown.push(JSON.stringify(one));
     await succeeded(client, operationId);
-    expect(shown.join()).toMatch(/node-2 (fetches a snapshot: [\d.]+ MiB of|has decided [1-9]\d* of)/);
+    expect(shown.join()).toMatch(/node-2 has decided [1-9]\d* of/);
   });
 });

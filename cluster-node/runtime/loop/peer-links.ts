@@ -90,6 +90,7 @@ export class PeerLinks {
         if (message.kind === 'heartbeat') parts.meters.tally.onHeartbeat(from, message, performance.now());
         if (check.logs.admits(from, message) && door.admits(from, message)) submit({ kind: 'message', from, message });
       },
+      onArriving: (from) => check.logs.onArriving(from),
       onDigest: (from, frame) => {
         if (membership.slots.includes(from)) check.onDigest(from, frame);
       },

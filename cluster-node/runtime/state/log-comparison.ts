@@ -94,6 +94,12 @@ export class LogComparison {
     this.#report(peer, true);
   }
 
+  /** A message that takes long to arrive is no silence. Otherwise it would be refused each time that it is sent. */
+  onArriving(from: MemberSlot): void {
+    const peer = this.#peers.get(from);
+    if (peer !== undefined) peer.wasHeard = true;
+  }
+
   /** Whether the core may have this message. Entries are taken only from a node that was compared. */
   admits(from: MemberSlot, message: PeerMessage): boolean {
     const peer = this.#peers.get(from);
