@@ -122,7 +122,7 @@ export async function waitingFor<T>(what: string, work: Promise<T>): Promise<T> 
 }
 
 /** Shows progress: redrawn at a terminal, else as occasional lines. Stops when the returned function is called. */
-function keepTelling(lines: () => readonly string[]): () => void {
+export function keepTelling(lines: () => readonly string[]): () => void {
   const isLive = isTerminal('stderr');
   const tell = (): void => {
     if (!isLive) note(...lines());

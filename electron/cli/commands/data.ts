@@ -67,7 +67,7 @@ export async function read<T>(client: EngineClient, clusterId: string, ask: () =
     const nodes = (await client.fleet.get()).clusters.find((one) => one.clusterId === clusterId)?.nodes ?? [];
     const alone = (nodes.find(({ sample }) => sample !== null) ?? nodes[0])?.name;
     if (failure.kind !== 'noAnswer' || alone === undefined) throw error;
-    const nextStep = `${failure.nextStep} To read from a single node, whose data may be old: ${again({ '--as-known-by': alone })}`;
+    const nextStep = `${failure.nextStep}\nTo read from a single node, whose data may be old: ${again({ '--as-known-by': alone })}`;
     throw new CommandFailure({ ...failure, nextStep });
   }
 }

@@ -23,9 +23,10 @@ import { command, type Values } from '../command.ts';
 import { agreeToPreview } from '../consent.ts';
 import { Interrupted, printResult, UsageError } from '../context.ts';
 import { storedCluster } from '../find.ts';
+import { keepTelling } from '../follow.ts';
 import { localPath } from '../local-path.ts';
 import { clearLive, isTerminal, printData, showLive } from '../output.ts';
-import { interrupt, onFirstInterrupt } from '../signals.ts';
+import { interrupt, onFirstInterrupt, wasInterrupted } from '../signals.ts';
 import { readBytes } from '../text-input.ts';
 import { answered, parseKey, previewedOptions, read, readOptions, whereOf } from './data.ts';
 
@@ -50,18 +51,11 @@ export const keyFileCommands = [
       const order = { ...(await whereOf(client, given)), cluster, prefix: parseKey(given.prefix ?? '') };
       const parts = exportParts((page) => read(client, clusterId, () => client.kv.export(page)), order);
       if (path !== null) {
-        const { keys, revision } = await save(parts, path);
+        const { keys, revision } = await save(withProgress(parts), path);
         const text = `${counted(keys, 'key')} of revision ${revision} ${keys === 1 ? 'is' : 'are'} in ${path}.`;
         return printResult(given, { path, keys, revision }, () => text);
       }
-      try {
-        for await (const { text, progress } of parts) {
-          await printData(text);
-          if (isTerminal('stderr') && !isTerminal('stdout')) showLive([progress]);
-        }
-      } finally {
-        clearLive();
-      }
+      for await (const { text } of isTerminal('stdout') ? parts : withProgress(parts)) await printData(text);
     },
   }),
   command('kv import <file>', {
@@ -140,8 +134,21 @@ async function bytesOf(path: string): Promise<Uint8Array> {
   return readBytes(path, MAX_KEY_FILE_BYTES);
 }
 
+async function* withProgress(parts: AsyncIterable<ExportPart>): AsyncGenerator<ExportPart> {
+  let progress = 'reading the first keys';
+  const stopTelling = keepTelling(() => (wasInterrupted() ? [] : [`  ${progress}`]));
+  try {
+    for await (const part of parts) {
+      progress = part.progress;
+      yield part;
+    }
+  } finally {
+    stopTelling();
+  }
+}
+
 /** The file gets its name only when it is complete. Ctrl-C leaves no part of it behind: values may be secrets. */
-async function save(parts: AsyncIterator<ExportPart>, path: string): Promise<Pick<ExportPart, 'keys' | 'revision'>> {
+async function save(parts: AsyncGenerator<ExportPart>, path: string): Promise<Pick<ExportPart, 'keys' | 'revision'>> {
   const aside = `${path}.${process.pid}.part`;
   const pressed = new AbortController();
   const stopListening = onFirstInterrupt(() =>
@@ -157,7 +164,6 @@ async function save(parts: AsyncIterator<ExportPart>, path: string): Promise<Pic
     let last = { keys: 0, revision: 0 };
     const next = () => orAborted(parts.next(), pressed.signal);
     for (let part = await next(); !part.done; part = await next()) {
-      if (isTerminal('stderr')) showLive([part.value.progress]);
       await file.writeFile(part.value.text);
       last = part.value;
     }
@@ -175,5 +181,6 @@ async function save(parts: AsyncIterator<ExportPart>, path: string): Promise<Pic
     stopListening();
     // Otherwise the process would wait for the page that is on its way.
     if (pressed.signal.aborted) interrupt();
+    else await parts.return(undefined);
   }
 }

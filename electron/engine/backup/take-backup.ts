@@ -57,7 +57,8 @@ export async function takeBackup(
     try {
       return await takeFrom(way, request, { signal, report });
     } catch (error) {
-      if (signal.aborted || error instanceof FailureError) throw error;
+      signal.throwIfAborted();
+      if (error instanceof FailureError) throw error;
       if (!(error instanceof EtcdCallError && error.kind === 'notSent')) reached.add(member);
       isOnlySilence &&= error instanceof EtcdCallError && error.isSilence;
       failures.push(`${member.name}: ${failureOf(error).message}`);

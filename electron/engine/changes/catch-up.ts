@@ -39,7 +39,11 @@ export async function awaitCatchUp(port: NodePort, wanted: CatchUp): Promise<Cau
   let [leastGap, inVain] = [Infinity, 0];
   for (;;) {
     const beganAtUnixMs = port.clock();
-    const result = await reach(port, { ...wanted, head });
+    const result = await reach(
+      port,
+      { ...wanted, head },
+      leastGap === Infinity ? Infinity : beganAtUnixMs + limitMs.catchUp,
+    );
     if (result.kind !== 'caughtUp' || port.clock() - beganAtUnixMs <= SHORT_ROUND_MS) return result;
     head = headNow(port.status(wanted.clusterId));
     const gap = head - result.decidedUpTo;
@@ -51,15 +55,19 @@ export async function awaitCatchUp(port: NodePort, wanted: CatchUp): Promise<Cau
   }
 }
 
-async function reach(port: NodePort, wanted: CatchUp): Promise<CaughtUp> {
+/** After `endAtUnixMs`, any further slot ends the round. Otherwise each round of a node that falls behind would be longer. */
+async function reach(port: NodePort, wanted: CatchUp, endAtUnixMs: number): Promise<CaughtUp> {
   const { clusterId, nodeId, head, exceptPid = null, signal, report, isPointless } = wanted;
+  let before = Infinity;
   const probe = (status: ClusterStatus): CaughtUp | null => {
     const member = memberOf(status, nodeId);
     if (member.sample === null || member.sample.pid === exceptPid) return null;
     const { activeAlarms, decidedUpTo } = member.sample;
     if (activeAlarms.some(({ kind }) => kind === 'logDiffers'))
       return { kind: 'logDiffers', why: "its log differs from the majority's, so it does not take part" };
-    if (isLevel(member, { head, exceptPid })) return { kind: 'caughtUp', decidedUpTo };
+    const isOver = decidedUpTo > before && port.clock() > endAtUnixMs;
+    before = decidedUpTo;
+    if (isOver || isLevel(member, { head, exceptPid })) return { kind: 'caughtUp', decidedUpTo };
     return isPointless?.(status) ? { kind: 'pointless', decidedUpTo } : null;
   };
   const seen = await followWork(port, { clusterId, nodeId, head, report, timeoutMs: limitMs.catchUp, signal }, probe);

@@ -1,12 +1,16 @@
 /** Search, sizes and export: a node goes through the keys of a prefix, a bounded number for each request. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { InspectionRequest } from '../../../cluster-node/contract/inspection.ts';
 import type { ExportPage, ExportRequest } from '../../contract/key-file.ts';
 import type { KeySearch, KeySize, KeySizes, KeySizesRequest, KeysFound } from '../../contract/key-search.ts';
 import { type EtcdClient, rangeOfPrefix } from '../etcd/client.ts';
+import { failureOf } from '../failures/failure.ts';
+import { limitMs } from '../failures/limits.ts';
 import { askNodes } from './ask-nodes.ts';
 import { bytesOf, cursorOf, rawOf, rawOfCursor, textOfRaw } from './key-forms.ts';
 import { answeredBy, type NodesFor } from './nodes-to-ask.ts';
 
+const AGAIN_MS = 1000;
 const MOST_FOLDERS = 200;
 const EXPORTED_AT_ONCE = 10_000;
 
@@ -18,7 +22,19 @@ export async function findKeys(nodesFor: NodesFor, search: KeySearch): Promise<K
   return { ...answeredBy(member), ...value, found, next: cursorOf(value.next) };
 }
 
+/** An export that has begun outlasts a short outage. */
 export async function exportKeys(nodesFor: NodesFor, asked: ExportRequest): Promise<ExportPage> {
+  for (let failedAtMs: number | undefined; ; await sleep(AGAIN_MS))
+    try {
+      return await exportPage(nodesFor, asked);
+    } catch (error) {
+      failedAtMs ??= performance.now();
+      const mayPass = asked.from !== null && failureOf(error).kind === 'noAnswer';
+      if (!mayPass || performance.now() - failedAtMs > limitMs.election) throw error;
+    }
+}
+
+async function exportPage(nodesFor: NodesFor, asked: ExportRequest): Promise<ExportPage> {
   const nodes = await nodesFor(asked);
   const { value: page, member } = await askNodes(nodes, async (client) => {
     const scan = scanOf(asked);

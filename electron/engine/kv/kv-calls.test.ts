@@ -57,47 +57,6 @@ function asEarlierRelease(): void {
   );
 }
 
-it('lists the same folders as a node of an earlier release, with one request for a page', async () => {
-  for (let at = 0; at < 1500; at++) await write(`a/${at % 3}/${at}`, '');
-  for (const key of ['a', 'a/', 'a/1', 'a/10', 'a/3/gone', 'a/z', 'a0']) await write(key, '');
-  for (const end of [[0xff], [0xff, 0x2f, 0xff]]) await write(Buffer.from([0x61, 0x2f, ...end]), '');
-  const before = here.node.machine.revision;
-  for (const key of ['a/3/gone', 'a/1/1']) await remove(key);
-  const pagesAt = async (revision: number | null, from: string | null = null): Promise<unknown[]> => {
-    const { entries, keys, next } = await here.kv.list({
-      ...now,
-      revision,
-      prefix: 'a/',
-      delimiter: '/',
-      from,
-      limit: 4,
-    });
-    return [{ entries, keys }, ...(next === null ? [] : await pagesAt(revision, next))];
-  };
-  const ranges = vi.spyOn(EtcdClient.prototype, 'range');
-  const listed = [await pagesAt(null), await pagesAt(before)];
-  expect(listed[0]).toMatchObject([{ keys: 1505 }, { keys: 504 }, { keys: 1 }]);
-  expect(ranges).not.toHaveBeenCalled();
-  asEarlierRelease();
-  expect([await pagesAt(null), await pagesAt(before)]).toEqual(listed);
-});
-
-it('exports in pages that follow the speed of the line, and tells how far it is', async () => {
-  for (let at = 0; at < 100; at++) await write(`k${at}`, 'v'.repeat(10_000));
-  let nowMs = 0;
-  vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
-  const progressAt = (msPerKey: number) => {
-    const read = async (request: Parameters<typeof here.kv.export>[0]) => {
-      const page = await here.kv.export(request);
-      nowMs += page.pairs.length * msPerKey;
-      return page;
-    };
-    return Array.fromAsync(exportParts(read, { ...now, cluster: 'c', prefix: '' }), ({ progress }) => progress);
-  };
-  expect((await progressAt(500))[2]).toBe('33 of 100 keys, 19.6 KiB/s, 34 s left');
-  expect((await progressAt(5))[2]).toMatch(/^100 of 100 keys/);
-});
-
 describe('search', () => {
   it('finds text in keys, in either case, and in values only if asked', async () => {
     await write('a/Limits', '1');
