@@ -195,7 +195,7 @@ export function ChangeDialog<Order, Result, Shown = undefined>(props: Props<Orde
         onClick: () => setLeftForm(true),
       }
     : {
-        label: isPending ? 'Sending…' : terms.verb,
+        label: isPending ? 'Working…' : terms.verb,
         look: terms.look ?? 'primary',
         disabled: !mayRun || order === null,
         testId: props.testId ?? 'work-run',

@@ -6,5 +6,9 @@ import { setFlagsFromString } from 'node:v8';
  */
 export function spareFullCollections(): void {
   const isNode24 = /^13\..*-node\./.test(process.versions.v8);
-  if (isNode24) setFlagsFromString('--external-memory-accounted-in-global-limit');
+  if (!isNode24) return;
+  setFlagsFromString('--external-memory-accounted-in-global-limit');
+  // Used buffers are then freed after 16 MiB. Without these, a long transfer holds 200 MB of them.
+  setFlagsFromString('--scavenger-max-new-space-capacity-mb=4');
+  setFlagsFromString('--heap-growing-percent=40');
 }

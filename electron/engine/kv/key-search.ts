@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { InspectionRequest } from '../../../cluster-node/contract/inspection.ts';
 import type { ExportPage, ExportRequest } from '../../contract/key-file.ts';
 import type { KeySearch, KeySize, KeySizes, KeySizesRequest, KeysFound } from '../../contract/key-search.ts';
+import { spareFullCollections } from '../computer/garbage.ts';
 import { type EtcdClient, rangeOfPrefix } from '../etcd/client.ts';
 import { failureOf } from '../failures/failure.ts';
 import { limitMs } from '../failures/limits.ts';
@@ -35,6 +36,7 @@ export async function exportKeys(nodesFor: NodesFor, asked: ExportRequest): Prom
 }
 
 async function exportPage(nodesFor: NodesFor, asked: ExportRequest): Promise<ExportPage> {
+  if (asked.from !== null) spareFullCollections();
   const nodes = await nodesFor(asked);
   const { value: page, member } = await askNodes(nodes, async (client) => {
     const scan = scanOf(asked);
