@@ -22,6 +22,8 @@ vi.mock('../observed.ts', () => ({ observedCluster: () => fleet.clusters[0] }));
 vi.mock('../output.ts');
 vi.mock('../terminal.ts', () => ({ isAtTerminal: () => false }));
 vi.mock('../signals.ts', () => ({
+  interrupt: () => {},
+  wasInterrupted: () => false,
   onFirstInterrupt: (handle: () => void) => {
     joined.pressCtrlC = handle;
     return () => {};
