@@ -8,7 +8,7 @@ import type { PeerMessage } from '../contract/peer.ts';
 
 /** Smaller messages hold nothing up. */
 const LARGE_BYTES = 16 * 1024;
-/** Once a page has taken this long, large accepts are dropped until as long after it. The peer cannot use them yet. */
+/** While pages take longer than this, large accepts are dropped. The peer cannot use them before it has caught up. */
 const SLOW_MS = 1000;
 /** Heartbeats may have stopped, because the configuration has changed. */
 const FORGOTTEN_MS = 60_000;

@@ -86,7 +86,7 @@ export async function requireCatchUp(port: NodePort, wanted: CatchUp, did: strin
     message: `${member.name} ${did}, but ${result.why}.`,
     ...asNextStep(
       result.kind === 'outrun'
-        ? 'Run this again while clients write less, or give the host a faster link or disk.'
+        ? 'Wait until clients write less, or give the host a faster link or disk.'
         : seeLog({ cluster: status.cluster.name, node: member.name }),
     ),
   });
