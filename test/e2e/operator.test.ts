@@ -113,7 +113,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
       return this.txn(request);
     });
     await change.click();
-    await here.shown(here.dialog.locator('footer'), /This continues if you close the dialog.\s+Close\s+Sending/);
+    await here.shown(here.dialog.locator('footer'), /This continues if you close the dialog.\s+Close\s+Working/);
     held.resolve();
     await here.shown(detail, /Version 5\s[^]*theirs/);
 
