@@ -9,6 +9,8 @@ import { createAdminServer } from './api/admin.ts';
 import type { Slot } from './contract/ballot.ts';
 import { firstConfiguration } from './contract/configuration.ts';
 import { generationIdOf } from './contract/generation.ts';
+import { storageTools } from './hardware/devices/storage-tools.ts';
+import { KERNEL } from './metrics/kernel-files.ts';
 import { SynodNode } from './node.ts';
 import { driveSource } from './hardware/drive-source.ts';
 import { HostWatch } from './hardware/host-watch.ts';
@@ -123,7 +125,12 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNo
       return prepare({ ...first, storage }, hooks, progress);
     });
     const drives = { source: driveSource(), keptPath: loaded.drivesPath, nowMs: () => performance.now() };
-    node = new SynodNode({ ...parts, host: new HostWatch({ ...drives, recorder, logger }) });
+    const devices = {
+      dataDir: loaded.dataDir,
+      keptPath: loaded.devicesPath,
+      sources: { ...KERNEL, ask: storageTools() },
+    };
+    node = new SynodNode({ ...parts, host: new HostWatch({ ...drives, devices, recorder, logger }) });
   } catch (error) {
     await Promise.all([storage.close(), admin.close()]);
     throw error;

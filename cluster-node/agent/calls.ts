@@ -12,9 +12,10 @@ import {
   nodeCalls,
 } from '../contract/agent.ts';
 import type { HostPlace } from '../contract/host-layout.ts';
+import { busiestPrograms } from '../recorder/neighbours.ts';
 import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
 import { askNode } from './ask-node.ts';
-import { KeyedQueue, within } from './bounded.ts';
+import { KeyedQueue, singleFlight, within } from './bounded.ts';
 import { endDowntime, healInNode, injectFault, listFaults } from './faults.ts';
 import { limitMs } from './limits.ts';
 import { listNodeFolders, type NodeFolder, openNodeFolder } from './node-folders.ts';
@@ -87,6 +88,12 @@ function agentActions(place: HostPlace): Actions {
     });
   return {
     clock: async () => ({ unixMs: Date.now() }),
+    busiest: singleFlight(async () => {
+      const lists = await Promise.all(
+        (['cpu', 'memory', 'disk'] as const).map((resource) => busiestPrograms(resource)),
+      );
+      return { programs: lists.flat() };
+    }),
     nodes: async () => {
       const found = await onDisk(listNodeFolders(place), 'listing the nodes');
       return { nodes: await onDisk(Promise.all(found.map(stateOfFound)), 'looking at the nodes') };

@@ -19,6 +19,7 @@ interface Folder {
   readonly dataDir: string;
   readonly downtimePath: string;
   readonly diskExitsPath: string;
+  readonly devicesPath: string;
 }
 
 /** A node of the place `home`. */
@@ -87,6 +88,7 @@ export async function openNodeFolder(place: HostPlace, nodeId: string): Promise<
     dataDir: resolve(nodeDir, config.dataDir),
     downtimePath: downtimePathOf(resolve(nodeDir, config.birthFile)),
     diskExitsPath: diskExitsPathOf(resolve(nodeDir, config.birthFile)),
+    devicesPath: resolve(nodeDir, config.birthFile, '..', nodeLayout.devices),
   };
   assertSocketPath(folder.adminSocket);
   if (place.name === 'system') return { ...folder, keeper: 'systemd', unit: unit.name };

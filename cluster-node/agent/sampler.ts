@@ -88,7 +88,7 @@ export class Sampler {
     const usable = this.#folders.flatMap(({ folder }) => (folder ? [folder] : []));
     void this.#sweep(usable);
     const [host, nodes] = await Promise.all([
-      this.#host.sample(usable.map(({ dataDir }) => dataDir)),
+      this.#host.sample(usable),
       Promise.all(this.#folders.map((found) => this.#sampleNode(found))),
       ...usable.map((folder) => this.#pushEvents(folder)),
     ]);

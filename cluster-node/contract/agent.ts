@@ -8,7 +8,7 @@ import { activeFaultSchema, faultLeaseSchema } from './fault.ts';
 import { packetAimSchema } from './fault-traffic.ts';
 import { logPageRequestSchema, logPageSchema } from './log-page.ts';
 import { hostAddressSchema } from './node-config.ts';
-import { recordingPageSchema, recordingRequestSchema } from './recording.ts';
+import { neighbourSchema, recordingPageSchema, recordingRequestSchema } from './recording.ts';
 import { sampleSchema, serviceStateSchema } from './sample.ts';
 
 export const AGENT_PROTOCOL_VERSION = 1;
@@ -63,6 +63,8 @@ export type NodeCall = keyof typeof nodeCalls;
 export const agentCalls = {
   /** The host's clock, to compare it with another. */
   clock: { params: z.object({}), result: z.object({ unixMs: z.number() }) },
+  /** The programs that use most CPU, memory and disk. It measures for a second. */
+  busiest: { params: z.object({}), result: z.object({ programs: z.array(neighbourSchema) }) },
   /** The nodes that have a folder here, and the state of their service. */
   nodes: { params: z.object({}), result: z.object({ nodes: z.array(serviceStateSchema) }) },
   /** Starts the supervisor if needed and waits until the node answers its admin socket, or says why not. */

@@ -21,6 +21,8 @@
  *   /run/synod_drives-<nodeId>/reading.json            SMART, as that timer has read it
  *   /etc/systemd/system/synod_send-<nodeId>{.socket,@.service}
  *   /run/synod_send-<nodeId>.sock                      where the node has its backups sent to a folder
+ *   /etc/systemd/system/synod_storage-<nodeId>{.socket,@.service}
+ *   /run/synod_storage-<nodeId>.sock                   where the node asks for the state of mirrors and pools
  *   /run/synod_packets-<nodeId>/<faultId>.json         only during a fault in the kernel
  */
 export const HOST_ROOT = '.synod';
@@ -55,6 +57,8 @@ export const nodeLayout = {
   maintenance: 'maintenance.json',
   /** The drives that the node knows, with their baselines. It is next to `birth` in both places. */
   drives: 'drives.json',
+  /** What the data lay on at the last reading, and the network cards. It is next to `birth` in both places. */
+  devices: 'devices.json',
   /** What V8 compiled at an earlier start. It is next to `birth` in both places. */
   compiled: 'compiled.cache',
   tlsDir: 'tls',
@@ -162,9 +166,19 @@ export function drivesTimerOf(nodeId: string) {
   return { name, timer: systemUnit(`${name}.timer`), service: systemUnit(`${name}.service`), folder, reading };
 }
 
+export interface SocketUnits {
+  readonly socket: NodeUnit;
+  readonly service: NodeUnit;
+  readonly address: string;
+}
+
 /** The units that send the backups of a node in `system` to a folder. */
-export function backupSenderOf(nodeId: string) {
-  const name = `synod_send-${nodeId}`;
+export const backupSenderOf = (nodeId: string) => socketUnits(`synod_send-${nodeId}`);
+
+/** The units that run contract/storage-tools.ts as root for a node in `system`. */
+export const storageReaderOf = (nodeId: string) => socketUnits(`synod_storage-${nodeId}`);
+
+function socketUnits(name: string): SocketUnits {
   return {
     socket: systemUnit(`${name}.socket`),
     service: systemUnit(`${name}@.service`),

@@ -14,7 +14,7 @@ export const DRIVES_FILE_VARIABLE = 'SYNOD_DRIVES_FILE';
 export const driveReadingSchema = drivesSchema.extend({ atUnixMs: z.number() });
 export type DriveReading = z.infer<typeof driveReadingSchema>;
 
-export const hostParts = ['drive', 'array', 'memory', 'temperature', 'space'] as const;
+export const hostParts = ['drive', 'array', 'memory', 'temperature', 'space', 'network'] as const;
 
 export const hostFindingSchema = z.object({
   part: z.enum([...hostParts, 'unknown']).catch('unknown'),

@@ -218,21 +218,23 @@ export type LinkFlaw = z.infer<typeof linkFlawSchema>;
 export const LINK_FLAW_AGAIN_MS = 10_000;
 
 /** Another program on the host. `amount` is in CPUs, in bytes written a second, or in bytes of memory. */
-const neighbourSchema = z.object({
+export const neighbourSchema = z.object({
   resource: z.enum(['cpu', 'disk', 'memory']),
   kind: z.enum(['process', 'unit']),
   name: z.string(),
+  /** A process' unit. */
+  unit: z.string().optional(),
   amount: z.number(),
 });
 export type Neighbour = z.infer<typeof neighbourSchema>;
 
-export function neighbourInWords({ resource, kind, name, amount }: Neighbour): string {
+export function neighbourInWords({ resource, kind, name, unit, amount }: Neighbour): string {
   const did = {
     cpu: `used ${formatPercent(amount)} of a CPU`,
     disk: `wrote ${formatBytes(amount)} a second`,
     memory: `held ${formatBytes(amount)}`,
   };
-  return `the ${kind} "${name}" ${did[resource]}`;
+  return `the ${kind} "${name}"${unit ? ` of ${unit}` : ''} ${did[resource]}`;
 }
 
 /** Events that only the recorder has. It also keeps every `NodeEvent`. */

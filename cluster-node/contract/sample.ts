@@ -6,6 +6,7 @@ import { alarmSchema, stops } from './alarms.ts';
 import { alertStatusSchema } from './alerts.ts';
 import { backupReportSchema } from './backups.ts';
 import { clientsSampleSchema } from './client-calls.ts';
+import { devicesSchema } from './devices.ts';
 import { alarmKindIn, withExitReason } from './earlier-releases.ts';
 import { exitReasonSchema } from './exit-codes.ts';
 import { drivesSchema, hardwareSchema } from './hardware.ts';
@@ -209,6 +210,8 @@ export const hostSampleSchema = z.object({
   hardware: hardwareSchema.nullable().default(null),
   /** Read every ten minutes; likewise. */
   drives: drivesSchema.nullable().default(null),
+  /** One for each node. Missing: no new reading, or an agent of an earlier release. */
+  devices: z.array(devicesSchema).optional(),
 });
 export type HostSample = z.infer<typeof hostSampleSchema>;
 

@@ -53,6 +53,13 @@ export class DriveWatch {
     await this.#keep();
   }
 
+  forget(serial: string): void {
+    const others = this.#known.filter(({ drive }) => drive.serial !== serial);
+    if (others.length === this.#known.length) return;
+    this.#know(others);
+    if (this.#writing === null) this.#keep().catch(() => undefined);
+  }
+
   /** The drives that have answered lately. */
   get fresh(): DriveReading['found'] {
     return this.#isStale ? [] : (this.#reading?.found.filter(({ unknown }) => unknown === null) ?? []);

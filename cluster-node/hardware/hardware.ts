@@ -1,25 +1,21 @@
 /** Reads sensors, memory errors and RAID arrays from /sys and /proc. Anything missing is reported as missing. */
-import { readdir, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Hardware } from '../contract/hardware.ts';
+import { inTurn, KERNEL, type KernelRoots, kernelNames, kernelText } from '../metrics/kernel-files.ts';
 import { parseMdstat } from './mdstat.ts';
 
-/** Paths of the kernel's folders; tests override them. */
-export interface KernelRoots {
-  readonly sys: string;
-  readonly proc: string;
-}
-
 const MOST_SENSORS = 64;
-const KERNEL: KernelRoots = { sys: '/sys', proc: '/proc' };
 
-export async function readHardware(roots = KERNEL): Promise<Hardware> {
+export async function readHardware(roots: Pick<KernelRoots, 'sys' | 'proc'> = KERNEL): Promise<Hardware> {
   const [sensors, counters] = await Promise.all([readSensors(roots), readCounters(roots)]);
   return { ...sensors, ...counters };
 }
 
 /** Asks devices, which may be slow. It reads one file at a time, so a sensor that hangs holds one thread of the pool. */
-export async function readSensors(roots = KERNEL): Promise<Pick<Hardware, 'temperatures'>> {
+export async function readSensors(
+  roots: Pick<KernelRoots, 'sys' | 'proc'> = KERNEL,
+): Promise<Pick<Hardware, 'temperatures'>> {
   const temperatures = await readTemperatures(roots.sys);
   return {
     temperatures: {
@@ -30,8 +26,13 @@ export async function readSensors(roots = KERNEL): Promise<Pick<Hardware, 'tempe
 }
 
 /** Asks only the kernel. */
-export async function readCounters(roots = KERNEL): Promise<Pick<Hardware, 'memory' | 'raids'>> {
-  const [memory, mdstat] = await Promise.all([readMemory(roots.sys), text(join(roots.proc, 'mdstat'))]);
+export async function readCounters(
+  roots: Pick<KernelRoots, 'sys' | 'proc'> = KERNEL,
+): Promise<Pick<Hardware, 'memory' | 'raids'>> {
+  const [memory, mdstat] = await Promise.all([
+    readMemory(roots.sys),
+    readFile(join(roots.proc, 'mdstat'), 'utf8').catch(() => null),
+  ]);
   return {
     memory: {
       found: memory,
@@ -46,19 +47,19 @@ export async function readCounters(roots = KERNEL): Promise<Pick<Hardware, 'memo
 
 /** Documentation/hwmon/sysfs-interface.rst: millidegrees; a sensor without a label is named after its file. */
 async function readTemperatures(sys: string): Promise<Hardware['temperatures']['found']> {
-  const chips = await names(join(sys, 'class/hwmon'));
+  const chips = kernelNames(join(sys, 'class/hwmon'));
   const ofChips = await inTurn(chips, (chip) => temperaturesOf(join(sys, 'class/hwmon', chip)));
   const found = ofChips.flat();
   if (found.length > 0) return found.slice(0, MOST_SENSORS);
   // Boards without hwmon chips may have thermal zones.
-  const zones = (await names(join(sys, 'class/thermal'))).filter((name) => name.startsWith('thermal_zone'));
+  const zones = kernelNames(join(sys, 'class/thermal')).filter((name) => name.startsWith('thermal_zone'));
   const ofZones = await inTurn(zones, (zone) => temperatureOfZone(join(sys, 'class/thermal', zone)));
   return ofZones.flat().slice(0, MOST_SENSORS);
 }
 
 async function temperaturesOf(chip: string): Promise<Hardware['temperatures']['found']> {
   const chipName = (await text(join(chip, 'name'))) ?? 'sensor';
-  const inputs = (await names(chip)).filter((name) => /^temp\d+_input$/.test(name));
+  const inputs = kernelNames(chip).filter((name) => /^temp\d+_input$/.test(name));
   const read = await inTurn(inputs, async (input) => {
     const prefix = input.slice(0, -'_input'.length);
     const celsius = await milli(join(chip, input));
@@ -84,7 +85,7 @@ function sane(celsius: number | null): number | null {
 /** Documentation/admin-guide/RAS: counters since boot, of each controller and each module. */
 async function readMemory(sys: string): Promise<Hardware['memory']['found']> {
   const base = join(sys, 'devices/system/edac/mc');
-  const controllers = (await names(base)).filter((name) => /^mc\d+$/.test(name));
+  const controllers = kernelNames(base).filter((name) => /^mc\d+$/.test(name));
   const read = await Promise.all(
     controllers.map(async (name) => {
       const folder = join(base, name);
@@ -100,7 +101,7 @@ async function readMemory(sys: string): Promise<Hardware['memory']['found']> {
 }
 
 async function modulesOf(controller: string) {
-  const modules = (await names(controller)).filter((name) => /^(dimm|rank)\d+$/.test(name));
+  const modules = kernelNames(controller).filter((name) => /^(dimm|rank)\d+$/.test(name));
   const read = await Promise.all(
     modules.map(async (name) => {
       const folder = join(controller, name);
@@ -116,25 +117,9 @@ async function modulesOf(controller: string) {
   return read.flat();
 }
 
-async function inTurn<T>(entries: readonly string[], read: (entry: string) => Promise<T>): Promise<T[]> {
-  const results: T[] = [];
-  for (const entry of entries) results.push(await read(entry));
-  return results;
-}
-
-function names(folder: string): Promise<string[]> {
-  return readdir(folder).then(
-    (found) => found.sort(),
-    () => [],
-  );
-}
-
 /** null: not there, or it cannot be read now (a sensor may answer EAGAIN). */
 function text(path: string): Promise<string | null> {
-  return readFile(path, 'utf8').then(
-    (found) => found.trim(),
-    () => null,
-  );
+  return kernelText(path).then((found) => found || null);
 }
 
 async function whole(path: string): Promise<number | null> {

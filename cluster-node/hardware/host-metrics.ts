@@ -13,10 +13,16 @@ export function putHost(text: Exposition, host: HostWatch): void {
   putDrives(text, host);
 }
 
-function putFindings(text: Exposition, { report: { findings, smart }, hardware, space }: HostWatch): void {
+function putFindings(
+  text: Exposition,
+  { report: { findings, smart }, hardware, space, devices: { devices } }: HostWatch,
+): void {
   const isRead = {
     drive: smart.drives > 0,
-    array: hardware.raids.unknown === null,
+    array:
+      hardware.raids.unknown === null ||
+      (devices?.layers.length && devices.layers.every(({ state }) => state !== 'unknown')),
+    network: devices?.cards.length,
     memory: hardware.memory.unknown === null,
     temperature: hardware.temperatures.unknown === null,
     space: space !== null,

@@ -44,7 +44,11 @@ class Host {
       keptPath,
       source: { kind: 'timer', everyMs: 5000, read: () => this.source() },
       nowMs: () => this.nowMs,
-      roots: { sys: this.root, proc: this.root },
+      devices: {
+        dataDir: this.root,
+        keptPath: join(this.root, 'devices.json'),
+        sources: { sys: this.root, proc: this.root, run: this.root, ask: () => Promise.resolve('') },
+      },
       logger: { info: () => undefined, warn: () => undefined },
       recorder: { host: this, event: ({ kind }) => void this.events.push(`${this.nowMs / 1000} ${kind}`) },
     });

@@ -3,6 +3,7 @@
  * reading, and one that hangs holds up no other.
  */
 import type { Logger } from 'pino';
+import { DEVICES_EVERY_MS } from '../contract/devices.ts';
 import type { Hardware } from '../contract/hardware.ts';
 import { FINDING_AGAIN_MS, type HostFinding, type HostReport } from '../contract/host-report.ts';
 import {
@@ -14,13 +15,14 @@ import {
 } from '../judgement/host-troubles.ts';
 import type { HostFigures } from '../recorder/host-figures.ts';
 import type { Recorder } from '../recorder/recorder.ts';
+import { DeviceWatch, type DeviceWatchParts } from './devices/device-watch.ts';
 import { DriveWatch, type DriveWatchParts } from './drive-watch.ts';
-import { type KernelRoots, readCounters, readSensors } from './hardware.ts';
+import { readCounters, readSensors } from './hardware.ts';
 
 export interface HostWatchParts extends DriveWatchParts {
   readonly recorder: Pick<Recorder, 'event'> & { readonly host: Pick<HostFigures, 'space'> };
   readonly logger: Pick<Logger, 'info' | 'warn'>;
-  readonly roots?: KernelRoots;
+  readonly devices: DeviceWatchParts;
 }
 
 const JUDGE_MS = 1000;
@@ -33,6 +35,7 @@ const UNREAD = { found: [], unknown: 'not read yet' };
 
 export class HostWatch {
   readonly drives: DriveWatch;
+  readonly devices: DeviceWatch;
   readonly hardware: Hardware = { temperatures: UNREAD, memory: UNREAD, raids: UNREAD };
   readonly #parts: HostWatchParts;
   readonly #jobs: { readonly everyMs: number; readonly run: () => Promise<unknown>; dueAtMs: number }[];
@@ -44,9 +47,14 @@ export class HostWatch {
   constructor(parts: HostWatchParts) {
     this.#parts = parts;
     this.drives = new DriveWatch(parts);
+    this.devices = new DeviceWatch(parts.devices);
     this.#jobs = [
-      { everyMs: COUNTERS_MS, run: async () => Object.assign(this.hardware, await readCounters(parts.roots)) },
-      { everyMs: SENSORS_MS, run: async () => Object.assign(this.hardware, await readSensors(parts.roots)) },
+      { everyMs: DEVICES_EVERY_MS, run: () => this.devices.look() },
+      {
+        everyMs: COUNTERS_MS,
+        run: async () => Object.assign(this.hardware, await readCounters(parts.devices.sources)),
+      },
+      { everyMs: SENSORS_MS, run: async () => Object.assign(this.hardware, await readSensors(parts.devices.sources)) },
       { everyMs: parts.source?.everyMs ?? Infinity, run: () => this.drives.look() },
     ].map((job) => ({ ...job, dueAtMs: 0 }));
   }
@@ -76,16 +84,23 @@ export class HostWatch {
   }
 
   async acceptDrives(seen: Parameters<DriveWatch['accept']>[0]): Promise<HostReport> {
-    await this.drives.accept(seen);
+    await Promise.all([this.drives.accept(seen), this.devices.accept()]);
     this.#judge();
     return this.report;
   }
 
   #judge(): void {
     const { hardware, space } = this;
+    const { devices, reasons } = this.devices;
+    const layers = devices?.layers ?? [];
+    const isPresent = (serial: string) => layers.some((one) => one.serial === serial && one.state !== 'missing');
+    // Its array reports such a drive until it is replaced, so one loss is one alert.
+    for (const { state, serial } of layers)
+      if (serial && state === 'missing' && !isPresent(serial)) this.drives.forget(serial);
     this.#findings = [
       ...findingsOf('space', space === null ? [] : spaceReasons(space)),
-      ...findingsOf('array', raidReasons(hardware)),
+      ...findingsOf('array', [...reasons.storage, ...raidReasons(hardware, layers)]),
+      ...findingsOf('network', reasons.network),
       ...findingsOf('memory', memoryErrorReasons(hardware)),
       ...findingsOf('temperature', heatReasons(hardware)),
       ...findingsOf('drive', this.drives.reasons),

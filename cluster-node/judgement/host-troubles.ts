@@ -1,4 +1,5 @@
 /** Judges what anybody on a host can read: space, CPU, arrays, memory errors and temperatures. */
+import type { Layer } from '../contract/devices.ts';
 import type { Hardware } from '../contract/hardware.ts';
 import type { DiskSample, HostSample } from '../contract/sample.ts';
 import { formatPercent } from '../contract/wording.ts';
@@ -9,10 +10,13 @@ export interface HostReason {
   readonly level: 'warn' | 'bad';
   /** Such as "disk /srv/data" or "memory". */
   readonly subject: string;
+  /** The network card that it is about. */
+  readonly card?: string | undefined;
   readonly text: string;
   readonly nextStep: string;
 }
 
+export const SEE_BUSIEST = "See the host's busiest programs, and limit or move one that does not belong here.";
 export const FREE_SPACE = 'Free some space, or move the data to another disk.';
 
 /** One trouble for each part of the host that is bad. */
@@ -37,7 +41,7 @@ export function spaceReasons(disk: Space): HostReason[] {
 
 /** One busy second is no reason: the pressure covers ten seconds, and the load average a minute. */
 export function cpuReasons(host: Pick<HostSample, 'cpuRatio' | 'cpuCount' | 'load1' | 'pressure'>): HostReason[] {
-  const reason = { level: 'warn', subject: 'CPU', nextStep: 'See what uses it: `top`.' } as const;
+  const reason = { level: 'warn', subject: 'CPU', nextStep: SEE_BUSIEST } as const;
   const waitingPercent = Math.round(host.pressure.cpu?.someAvg10 ?? 0);
   if (waitingPercent >= 60) return [{ ...reason, text: `Tasks wait for a CPU ${waitingPercent} % of the time.` }];
   const used = host.cpuRatio ?? 0;
@@ -45,8 +49,12 @@ export function cpuReasons(host: Pick<HostSample, 'cpuRatio' | 'cpuCount' | 'loa
   return isFull ? [{ ...reason, text: `${formatPercent(used)} of it is in use.` }] : [];
 }
 
-export function raidReasons(hardware: Hardware | null): HostReason[] {
-  return (hardware?.raids.found ?? []).flatMap(({ name, isActive, disks, working, action, progressRatio }) => {
+/** Leaves out the arrays among `underData`, of which `storageReasons` says more. */
+export function raidReasons(hardware: Hardware | null, underData: readonly Layer[] = []): HostReason[] {
+  const others = hardware?.raids.found.filter(
+    (raid) => !underData.some(({ kind, name }) => kind === 'md' && name === raid.name),
+  );
+  return (others ?? []).flatMap(({ name, isActive, disks, working, action, progressRatio }) => {
     const subject = `array ${name}`;
     if (!isActive)
       return [

@@ -28,12 +28,19 @@ export interface Memory {
   readonly availableBytes: number | null;
 }
 
-export function parseMemory(meminfo: string): Memory {
+/** The kernel counts ZFS' cache as used, although it shrinks on demand. `arcstats` is empty without ZFS. */
+export function parseMemory(meminfo: string, arcstats = ''): Memory {
   const bytes = (name: string) => {
     const kibibytes = numberOrNull(new RegExp(`^${name}: +(\\d+) kB$`, 'm').exec(meminfo)?.[1]);
     return kibibytes === null ? null : kibibytes * 1024;
   };
-  return { totalBytes: bytes('MemTotal'), availableBytes: bytes('MemAvailable') };
+  const ofCache = (name: string) => Number(new RegExp(`^${name} +4 +(\\d+)`, 'm').exec(arcstats)?.[1] ?? 0);
+  const cacheBytes = arcstats === '' ? 0 : Math.max(0, ofCache('size') - ofCache('c_min'));
+  const [totalBytes, available] = [bytes('MemTotal'), bytes('MemAvailable')];
+  return {
+    totalBytes,
+    availableBytes: available === null ? null : Math.min(available + cacheBytes, totalBytes ?? Infinity),
+  };
 }
 
 /** One file of /proc/pressure; percent of the last ten seconds. Kernels before 5.13 have no `full` line for the CPU. */

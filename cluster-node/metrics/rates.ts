@@ -73,7 +73,7 @@ export function diskRates(
   now: DiskCounters | undefined,
   elapsedMs: number,
 ): DiskRates {
-  if (!before || !now || elapsedMs <= 0) return unknownDiskRates;
+  if (!before || before.name !== now?.name || elapsedMs <= 0) return unknownDiskRates;
   const reads = now.reads - before.reads;
   const writes = now.writes - before.writes;
   const readBytes = now.readBytes - before.readBytes;

@@ -8,7 +8,7 @@ async function recorded(seconds: number, figures: (second: number) => Partial<Me
   let second = 0;
   const circumstances = new Circumstances(
     { event: ({ alarm, neighbour }) => events.push(`${second} ${alarm?.kind ?? neighbour?.resource}`) },
-    (resource) => Promise.resolve({ resource, kind: 'process', name: 'dd', amount: 1 }),
+    (resource) => Promise.resolve([{ resource, kind: 'process', name: 'dd', amount: 1 }]),
   );
   for (; second < seconds; second++) {
     const sample = recordedSampleSchema.parse({ atUnixMs: 0, spanMs: 1000, peers: [], ...figures(second) });

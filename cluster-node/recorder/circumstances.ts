@@ -1,7 +1,7 @@
 /** Records what explains a period but is no figure: the alarms that stand, and who else uses the host. */
 import type { Alarm } from '../contract/alarms.ts';
 import { type Measurement, type Neighbour, neighbourInWords } from '../contract/recording.ts';
-import { busiestNeighbour } from './neighbours.ts';
+import { busiestNeighbours } from './neighbours.ts';
 import type { Recorder } from './recorder.ts';
 
 /** A reader of any period finds its alarms within this time before it. */
@@ -18,12 +18,12 @@ const isShortOf: Readonly<Record<Neighbour['resource'], (measured: Measurement) 
 
 export class Circumstances {
   readonly #recorder: Pick<Recorder, 'event'>;
-  readonly #find: typeof busiestNeighbour;
+  readonly #find: typeof busiestNeighbours;
   readonly #shortages = (['cpu', 'disk', 'memory'] as const).map((resource) => ({ resource, samples: 0, dueAtMs: 0 }));
   #alarmsDueAtMs = 0;
   #isLooking = false;
 
-  constructor(recorder: Pick<Recorder, 'event'>, find = busiestNeighbour) {
+  constructor(recorder: Pick<Recorder, 'event'>, find = busiestNeighbours) {
     this.#recorder = recorder;
     this.#find = find;
   }
@@ -45,9 +45,9 @@ export class Circumstances {
 
   async #look(resource: Neighbour['resource']): Promise<void> {
     this.#isLooking = true;
-    const neighbour = await this.#find(resource);
+    const neighbours = await this.#find(resource);
     this.#isLooking = false;
-    if (neighbour !== null)
+    for (const neighbour of neighbours)
       this.#recorder.event({ kind: 'busyNeighbour', neighbour, text: `saw that ${neighbourInWords(neighbour)}` });
   }
 }

@@ -2,19 +2,23 @@
  * The kernel's counters for this process and its host. The node reads them itself, because no agent runs without a
  * console.
  */
-import { stat, statfs } from 'node:fs/promises';
+import { realpath, statfs } from 'node:fs/promises';
 import { getHeapStatistics } from 'node:v8';
+import { countersOfMount, devicesOfMount, mountAt } from '../metrics/mount-devices.ts';
 import * as proc from '../metrics/proc.ts';
 import { cpuRatio, diskRates } from '../metrics/rates.ts';
-import { readProc } from '../metrics/read-proc.ts';
+import { readMemory, readProc } from '../metrics/read-proc.ts';
 import type { Space } from '../judgement/host-troubles.ts';
+
+/** The members of btrfs and ZFS can change while they are mounted. */
+const FIND_DEVICES_MS = 60_000;
 
 export class HostFigures {
   /** Space of the file system with the data. null: not read yet. */
   space: Space | null = null;
   readonly #dataDir: string;
-  /** Finds the line of the data's device in /proc/diskstats. */
-  #device: RegExp | null = null;
+  #devices: { readonly mount: proc.Mount; readonly names: readonly string[] } | null = null;
+  #findDevicesAtMs = 0;
   #diskUsedRatio: number | null = null;
   #before = this.#totals();
 
@@ -24,7 +28,11 @@ export class HostFigures {
 
   /** Reads the figures that may block on the disk, for the next `take`. Throws the system's error. */
   async lookAtDisk(): Promise<void> {
-    this.#device ??= devicePattern((await stat(this.#dataDir)).dev);
+    if (performance.now() >= this.#findDevicesAtMs) {
+      const mount = await mountAt(await realpath(this.#dataDir));
+      this.#devices = mount && { mount, names: await devicesOfMount(mount) };
+      this.#findDevicesAtMs = performance.now() + FIND_DEVICES_MS;
+    }
     const { bavail, bfree, blocks: all, bsize, files, ffree } = await statfs(this.#dataDir);
     // Without root's reserve, as in the percentage of `df`.
     const blocks = all - bfree + bavail;
@@ -39,7 +47,7 @@ export class HostFigures {
     const now = this.#totals();
     this.#before = now;
     const device = diskRates(before.disk, now.disk, spanMs);
-    const { totalBytes, availableBytes } = proc.parseMemory(readProc('meminfo'));
+    const { totalBytes, availableBytes } = readMemory();
     const heap = getHeapStatistics();
     return {
       cpuRunMs: known(Math.round((now.runNs - before.runNs) / 1e6)),
@@ -70,18 +78,23 @@ export class HostFigures {
       runNs: Number(scheduled?.[1]),
       waitNs: Number(scheduled?.[2]),
       retransmits: Number(/^Tcp: (?:-?\d+ ){11}(\d+)/m.exec(readProc('net/snmp'))?.[1]),
-      disk: proc.parseDiskCounters(this.#device?.exec(readProc('diskstats'))?.[0] ?? '')[0],
+      disk: this.#diskCounters(),
     };
+  }
+
+  /** Parses only the lines that it needs, because a host may have hundreds of devices. */
+  #diskCounters(): proc.DiskCounters | undefined {
+    if (this.#devices === null) return undefined;
+    const { mount, names } = this.#devices;
+    const lines = readProc('diskstats')
+      .split('\n')
+      .filter((line) => names.some((name) => line.includes(` ${name} `)));
+    return countersOfMount(proc.parseDiskCounters(lines.join('\n')), mount, names);
   }
 }
 
 export function oomKillsNow(): number | null {
   return known(Number(/^oom_kill (\d+)/m.exec(readProc('vmstat'))?.[1]));
-}
-
-/** Splits a device number as major(3) and minor(3) do. */
-function devicePattern(device: number): RegExp {
-  return new RegExp(`^ *${(device >>> 8) & 0xfff} +${(device & 0xff) | ((device >>> 12) & 0xfff00)} .*`, 'm');
 }
 
 function known(value: number): number | null {

@@ -2,7 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { busiestNeighbour } from './neighbours.ts';
+import { neighbourInWords } from '../contract/recording.ts';
+import { busiestNeighbours } from './neighbours.ts';
 
 const MIB = 2 ** 20;
 /** Long, so that the time of reading does not show in a rate. */
@@ -22,6 +23,7 @@ function write(files: Record<string, string>): void {
 }
 
 const process = (pid: number, name: string, cpus: number) => ({
+  ...(pid > 1 && { [`proc/${pid}/cgroup`]: '0::/system.slice/backup.service\n' }),
   [`proc/${pid}/comm`]: `${name}\n`,
   [`proc/${pid}/stat`]: `${pid} (${name}) R 1 1 1 0 -1 0 0 0 0 0 ${cpus * SECONDS * 50} ${cpus * SECONDS * 50} 0 0`,
 });
@@ -37,7 +39,7 @@ function busiest(resource: 'cpu' | 'disk' | 'memory', files: (share: number) => 
     write(files(1));
     return SECONDS * 1000;
   };
-  return busiestNeighbour(resource, { root, ownPid: 1, wait });
+  return busiestNeighbours(resource, { root, ownPid: 1, wait });
 }
 
 test('processes of one name count together, before their unit, and the node itself does not count', async () => {
@@ -48,17 +50,22 @@ test('processes of one name count together, before their unit, and the node itse
     ...process(4, 'gzip', 0.75 * share),
     ...unit('backup.service', 1.75 * share),
   }));
-  expect(found).toEqual({ resource: 'cpu', kind: 'process', name: 'a) b', amount: expect.closeTo(1) as number });
+  expect(found.map(neighbourInWords)).toEqual([
+    'the process "a) b" of backup.service used 100 % of a CPU',
+    'the process "gzip" of backup.service used 75 % of a CPU',
+  ]);
 });
 
 test('a confined node names another unit', async () => {
   const files = (share: number) => ({ ...unit('synod.service', 2 * share), ...unit('backup.service', share) });
-  expect(await busiest('cpu', files)).toMatchObject({ kind: 'unit', name: 'backup.service' });
-  expect(await busiest('disk', files)).toMatchObject({ kind: 'unit', name: 'backup.service' });
+  expect(await busiest('cpu', files)).toMatchObject([{ kind: 'unit', name: 'backup.service' }]);
+  expect(await busiest('disk', files)).toMatchObject([{ kind: 'unit', name: 'backup.service' }]);
 });
 
 test('memory counts as it is, and a small use is nobody’s fault', async () => {
   const held = { 'proc/2/status': 'RssAnon:\t 1048576 kB\n' };
-  expect(await busiest('memory', () => ({ ...process(2, 'java', 0), ...held }))).toMatchObject({ amount: 1024 * MIB });
-  expect(await busiest('cpu', (share) => process(2, 'java', 0.125 * share))).toBeNull();
+  expect(await busiest('memory', () => ({ ...process(2, 'java', 0), ...held }))).toMatchObject([
+    { amount: 1024 * MIB },
+  ]);
+  expect(await busiest('cpu', (share) => process(2, 'java', 0.125 * share))).toEqual([]);
 });

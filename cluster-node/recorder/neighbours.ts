@@ -1,12 +1,12 @@
 /**
- * Finds the other program that uses most of the host's CPUs, disks or memory. A node that systemd confines sees no
+ * Finds the programs that use most of the host's CPUs, disks or memory. A node that systemd confines sees no
  * foreign process, but it sees what each unit uses. Only names are read, never command lines, which may hold secrets.
  */
-import { closeSync, openSync, read as readSome } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Neighbour } from '../contract/recording.ts';
+import { kernelText } from '../metrics/kernel-files.ts';
 
 type Resource = Neighbour['resource'];
 
@@ -14,8 +14,7 @@ const MIB = 2 ** 20;
 const MEASURED_MS = 1000;
 const MOST_FOLDERS = 2000;
 const READS_AT_ONCE = 8;
-/** The figures stand at the beginning of their files. */
-const READ_BYTES = 4000;
+const MOST_NAMED = 3;
 const DEEPEST_UNIT = 4;
 /** USER_HZ is 100 on every platform. */
 const TICKS_PER_SECOND = 100;
@@ -56,6 +55,11 @@ const meters: Readonly<Record<Resource, Record<Neighbour['kind'], Meter> & { rea
   },
 };
 
+/** The others that use enough to explain a shortage. */
+export async function busiestNeighbours(resource: Resource, host = THIS_HOST): Promise<Neighbour[]> {
+  return (await busiestPrograms(resource, host)).filter(({ amount }) => amount >= meters[resource].atLeast);
+}
+
 interface Host {
   /** The folder that has `proc` and `sys`. */
   readonly root: string;
@@ -70,16 +74,15 @@ async function waitASecond(): Promise<number> {
   return performance.now() - beforeMs;
 }
 
-/** Processes with the same name count as one. null: no program that the host shows uses much. Never throws. */
-export async function busiestNeighbour(
-  resource: Resource,
-  host: Host = { root: '/', ownPid: process.pid, wait: waitASecond },
-): Promise<Neighbour | null> {
+const THIS_HOST: Host = { root: '/', ownPid: process.pid, wait: waitASecond };
+
+/** The busiest first, without this process. Processes of one name and unit count as one. Never throws. */
+export async function busiestPrograms(resource: Resource, host = THIS_HOST): Promise<Neighbour[]> {
   const sources = [...(await processesOf(host)), ...(await unitsOf(host))];
   const readAll = () =>
     inBatches(sources, async ({ kind, folder }) => {
       const { file, read } = meters[resource][kind];
-      const text = await textOf(join(folder, file));
+      const text = await kernelText(join(folder, file));
       return text === '' ? Number.NaN : read(text);
     });
   let amounts = await readAll();
@@ -95,16 +98,24 @@ export async function busiestNeighbour(
     .map((source, at) => ({ ...source, amount: amounts[at] ?? 0 }))
     .filter(({ amount }) => amount > 0);
   const named = await inBatches(used, async ({ kind, folder, amount }) => {
-    const name = kind === 'unit' ? basename(folder) : (await textOf(join(folder, 'comm'))).trim();
-    return { resource, kind, name, amount };
+    if (kind === 'unit') return { resource, kind, name: basename(folder), amount };
+    const unit = /^(?:0:|\d+:name=systemd):.*?\/([^/\n]+\.(?:service|scope))(?:\/|$)/m.exec(
+      await kernelText(join(folder, 'cgroup')),
+    )?.[1];
+    return { resource, kind, name: await kernelText(join(folder, 'comm')), amount, ...(unit && { unit }) };
   });
-  // A unit includes its processes, whose names say more.
-  const weight = ({ kind, amount }: Neighbour) => (kind === 'process' ? 2 * amount : amount);
-  const [busiest] = [...Map.groupBy(named, ({ kind, name }) => `${kind} ${name}`).values()]
-    .map((same) => same.reduce((all, one) => ({ ...all, amount: all.amount + one.amount })))
-    .filter(({ name, amount }) => name !== '' && amount >= meters[resource].atLeast)
-    .sort((a, b) => weight(b) - weight(a));
-  return busiest ?? null;
+  return largest(named.filter(({ name }) => name !== ''));
+}
+
+/** A unit includes its processes, whose names say more. It stands for them if they are hidden, or too short-lived to be seen. */
+function largest(all: readonly Neighbour[]): Neighbour[] {
+  const byUnit = Map.groupBy(all, ({ unit }) => unit);
+  const isShown = ({ name, amount }: Neighbour) => 2 * sum((byUnit.get(name) ?? []).map((one) => one.amount)) >= amount;
+  return [...Map.groupBy(all, ({ kind, name, unit }) => `${kind} ${unit} ${name}`).values()]
+    .map((same) => same.reduce((total, one) => ({ ...total, amount: total.amount + one.amount })))
+    .filter((one) => one.kind === 'process' || !isShown(one))
+    .sort((a, b) => b.amount - a.amount)
+    .slice(0, MOST_NAMED);
 }
 
 async function processesOf({ root, ownPid }: Host) {
@@ -117,7 +128,7 @@ async function processesOf({ root, ownPid }: Host) {
 
 /** The services and scopes in the unified hierarchy of control groups, without the node's own. */
 async function unitsOf({ root, ownPid }: Host) {
-  const own = /^0::(.*)$/m.exec(await textOf(join(root, `proc/${ownPid}/cgroup`)))?.[1]?.split('/') ?? [];
+  const own = /^0::(.*)$/m.exec(await kernelText(join(root, `proc/${ownPid}/cgroup`)))?.[1]?.split('/') ?? [];
   const below = async (folder: string, depth: number): Promise<string[]> => {
     const entries = await readdir(folder, { withFileTypes: true }).catch(() => []);
     const found = await inBatches(entries, async (entry) => {
@@ -130,21 +141,6 @@ async function unitsOf({ root, ownPid }: Host) {
   };
   const folders = await below(join(root, 'sys/fs/cgroup'), 0);
   return folders.slice(0, MOST_FOLDERS).map((folder) => ({ kind: 'unit' as const, folder }));
-}
-
-/**
- * Empty if it is gone, or may not be read. Only the read can wait for another process, so only that goes to the pool of
- * threads: `readFile` takes several times the CPU, which is short just then.
- */
-function textOf(path: string): Promise<string> {
-  return new Promise<string>((resolve) => {
-    const descriptor = openSync(path, 'r');
-    const buffer = Buffer.allocUnsafe(READ_BYTES);
-    readSome(descriptor, buffer, 0, READ_BYTES, 0, (error, length) => {
-      closeSync(descriptor);
-      resolve(error ? '' : buffer.toString('utf8', 0, length));
-    });
-  }).catch(() => '');
 }
 
 async function inBatches<Item, Result>(items: readonly Item[], work: (item: Item) => Promise<Result>) {

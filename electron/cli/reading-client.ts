@@ -15,7 +15,7 @@ export type ReadingClient = Only<'audit', 'list'> &
   Only<'clusterFiles', 'plan'> &
   Only<'drills', 'list' | 'report' | 'reports' | 'page' | 'simulate' | 'findCommands'> &
   Only<'fleet', 'get' | 'changes'> &
-  Only<'health', 'list' | 'get'> &
+  Only<'health', 'list' | 'get' | 'busiest'> &
   Only<'history', 'catalogue' | 'query' | 'export' | 'status'> &
   Only<'incidents', 'list' | 'thresholds'> &
   Only<'probes', 'settle'>;

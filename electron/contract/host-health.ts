@@ -1,13 +1,17 @@
 /** Health of a host and its disks. Every level comes with its reasons, and everything unknown is listed. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
+import { type Card, devicesSchema, formatSpeed } from '../../cluster-node/contract/devices.ts';
 import { driveHealthSchema, hardwareSchema } from '../../cluster-node/contract/hardware.ts';
+import { type Neighbour, neighbourSchema } from '../../cluster-node/contract/recording.ts';
 import { diskSampleSchema } from '../../cluster-node/contract/sample.ts';
 import { hostReportSchema } from '../../cluster-node/contract/host-report.ts';
+import { formatBytes, formatPercent } from '../../cluster-node/contract/wording.ts';
 import { call } from './call.ts';
 import { changeSchema } from './changes.ts';
 import { healthSchema } from './diagnoses.ts';
 import { hostIdSchema, nodeIdSchema } from './model.ts';
+import type { Columns } from './tables.ts';
 
 export const healthReasonSchema = z.object({
   level: z.enum(['warn', 'bad']),
@@ -15,6 +19,8 @@ export const healthReasonSchema = z.object({
   subject: z.string(),
   /** The figure of the host's row that it is about. */
   figure: z.enum(['clockOffset', 'cpu', 'memory', 'diskSpace']).optional().catch(undefined),
+  /** The network card that it is about. */
+  card: z.string().optional(),
   text: z.string(),
   nextStep: z.string(),
 });
@@ -86,6 +92,9 @@ export const hostHealthSchema = hostHealthSummarySchema.extend({
   drivesAtUnixMs: z.number().nullable(),
   /** Why some or all drives could not be read. null: all were read, or nobody tried. */
   drivesUnknown: z.string().nullable(),
+  /** One for each node on the host. Missing: not read, or too long ago. */
+  devices: z.array(devicesSchema).optional(),
+  devicesAtUnixMs: z.number().optional(),
   /** Missing for engines of earlier releases. */
   watches: z.array(nodeWatchSchema).optional(),
   /** How long each node waits for a sync, compared with its device. */
@@ -105,6 +114,18 @@ export const hostHealthSchema = hostHealthSummarySchema.extend({
 });
 export type HostHealth = z.infer<typeof hostHealthSchema>;
 
+export const cardColumns: Columns<Card> = {
+  card: (one) => one.name,
+  bond: (one) => one.bond ?? '–',
+  link: (one) => one.link,
+  speed: ({ link, speed }) => (link !== 'up' ? '–' : speed && formatSpeed(speed)),
+  'errors since boot': (one) => one.errors,
+};
+
+export function amountInWords({ resource, amount }: Neighbour): string {
+  return resource === 'cpu' ? formatPercent(amount) : `${formatBytes(amount)}${resource === 'disk' ? '/s' : ''}`;
+}
+
 export const healthCalls = {
   /** The health of every host. */
   list: call.output(z.array(hostHealthSummarySchema)),
@@ -112,6 +133,10 @@ export const healthCalls = {
   changes: call.output(eventIterator(changeSchema)),
   /** One host in detail, with its disks, forecasts and drives. */
   get: call.input(z.object({ hostId: hostIdSchema })).output(hostHealthSchema),
+  /** The programs that use most CPU, memory and disk, measured over a second. `unknown`: why there is no list. */
+  busiest: call
+    .input(z.object({ hostId: hostIdSchema }))
+    .output(z.object({ programs: z.array(neighbourSchema), unknown: z.string().nullable() })),
   /** Makes the drives' present values the baseline for reported changes, also for the host's nodes. */
   acceptDrives: call.input(z.object({ hostId: hostIdSchema })).output(
     z.object({

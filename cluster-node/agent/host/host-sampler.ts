@@ -6,15 +6,18 @@
 import { existsSync } from 'node:fs';
 import { realpath, statfs } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
-import { basename } from 'node:path';
+import { type Devices, DEVICES_EVERY_MS } from '../../contract/devices.ts';
 import type { Drives, Hardware } from '../../contract/hardware.ts';
 import type { DiskSample, HostSample } from '../../contract/sample.ts';
+import { inTurn } from '../../metrics/kernel-files.ts';
+import { countersOfMount, devicesOfMount } from '../../metrics/mount-devices.ts';
 import { singleFlight, within } from '../bounded.ts';
 import { readHardware } from '../../hardware/hardware.ts';
 import * as proc from '../../metrics/proc.ts';
 import * as rates from '../../metrics/rates.ts';
-import { readProc } from '../../metrics/read-proc.ts';
+import { readMemory, readProc } from '../../metrics/read-proc.ts';
 import { limitMs } from '../limits.ts';
+import { type DataFolder, nodeDevicesReader } from './node-devices.ts';
 import { SlowReader } from './slow-reader.ts';
 import { readDrives } from '../../hardware/smart-reader.ts';
 import { DRIVES_EVERY_MS } from '../../contract/host-report.ts';
@@ -40,35 +43,50 @@ interface Space {
 interface WatchedMount {
   readonly mount: proc.Mount;
   readonly holdsData: boolean;
+  readonly devices: readonly string[];
 }
 
 export class HostSampler {
   #previous: Reading | null = null;
-  #dataPaths: readonly string[] = [];
-  readonly #findMounts = singleFlight(() => findMounts(this.#dataPaths));
+  #folders: readonly DataFolder[] = [];
+  /** What the last search for mounts had as input, and what it found. */
+  #mounts: { readonly input: string; readonly watched: readonly WatchedMount[] } | null = null;
+  readonly #findMounts = singleFlight(async () => {
+    const [table, paths] = [readProc('self/mountinfo'), this.#folders.map(({ dataDir }) => dataDir)];
+    // The members of btrfs and ZFS change without a change of the table.
+    const input = [table, ...paths, Math.floor(performance.now() / DEVICES_EVERY_MS)].join();
+    if (this.#mounts?.input === input) return this.#mounts.watched;
+    const watched = await findMounts(proc.parseMounts(table), paths);
+    if (watched.some(({ holdsData }) => holdsData)) this.#mounts = { input, watched };
+    return watched;
+  });
   readonly #spaces = new Map<string, () => Promise<Space>>();
   readonly #hardware: SlowReader<Hardware>;
   readonly #drives: SlowReader<Drives>;
+  readonly #devices: SlowReader<Devices[]>;
 
   constructor(log: (message: string) => void) {
     const nowMs = () => performance.now();
     this.#hardware = new SlowReader({ read: () => readHardware(), everyMs: HARDWARE_EVERY_MS, nowMs, log });
     this.#drives = new SlowReader({ read: () => readDrives(), everyMs: DRIVES_EVERY_MS, nowMs, log });
+    const readDevices = nodeDevicesReader();
+    this.#devices = new SlowReader({ read: () => readDevices(this.#folders), everyMs: DEVICES_EVERY_MS, nowMs, log });
   }
 
   /** Called once the sample has been sent, so that one-time readings are not sent again. */
-  given({ hardware, drives }: HostSample): void {
+  given({ hardware, drives, devices }: HostSample): void {
     this.#hardware.given(hardware);
     this.#drives.given(drives);
+    this.#devices.given(devices ?? null);
   }
 
-  /** `dataPaths`: where the nodes of this host keep their data; rates cover the time since the last call. */
-  async sample(dataPaths: readonly string[]): Promise<HostSample> {
-    this.#dataPaths = dataPaths;
+  /** `folders`: where the nodes of this host keep their data; rates cover the time since the last call. */
+  async sample(folders: readonly DataFolder[]): Promise<HostSample> {
+    this.#folders = folders;
     const before = this.#previous;
     const now = takeReading();
     this.#previous = now;
-    const memory = proc.parseMemory(readProc('meminfo'));
+    const memory = readMemory();
     const network = rates.networkRates(before?.interfaces ?? [], now.interfaces, now.atMs - (before?.atMs ?? now.atMs));
     return {
       uptimeSeconds: proc.parseUptimeSeconds(readProc('uptime')),
@@ -87,6 +105,7 @@ export class HostSampler {
       disks: await this.#sampleDisks(before, now),
       hardware: this.#hardware.news,
       drives: this.#drives.news,
+      devices: folders.length === 0 ? undefined : (this.#devices.news ?? undefined),
     };
   }
 
@@ -94,10 +113,10 @@ export class HostSampler {
     const watched = await within(this.#findMounts(), limitMs.diskInSample, []);
     const elapsedMs = now.atMs - (before?.atMs ?? now.atMs);
     return Promise.all(
-      watched.map(async ({ mount, holdsData }) => {
+      watched.map(async ({ mount, holdsData, devices }) => {
         const space = await this.#spaceOf(mount.mountPoint);
-        const counters = countersOf(now.disks, mount);
-        const earlier = before?.disks.find(({ deviceNumber }) => deviceNumber === counters?.deviceNumber);
+        const counters = countersOfMount(now.disks, mount, devices);
+        const earlier = countersOfMount(before?.disks ?? [], mount, devices);
         return {
           mountPoint: mount.mountPoint,
           device: mount.source,
@@ -150,8 +169,7 @@ function takeReading(): Reading {
   };
 }
 
-async function findMounts(dataPaths: readonly string[]): Promise<WatchedMount[]> {
-  const mounts = proc.parseMounts(readProc('self/mountinfo'));
+async function findMounts(mounts: readonly proc.Mount[], dataPaths: readonly string[]): Promise<WatchedMount[]> {
   const data = new Set<proc.Mount>();
   for (const path of dataPaths) {
     // A node that never ran has no data folder yet.
@@ -164,7 +182,11 @@ async function findMounts(dataPaths: readonly string[]): Promise<WatchedMount[]>
   const root = proc.mountOf(mounts, '/');
   const named = new Set([...(root ? [root] : []), ...data]);
   const watched = new Set([...named, ...otherDevices(mounts, named)]);
-  return [...watched].slice(0, MOST_DISKS).map((mount) => ({ mount, holdsData: data.has(mount) }));
+  return inTurn([...watched].slice(0, MOST_DISKS), async (mount) => ({
+    mount,
+    holdsData: data.has(mount),
+    devices: await devicesOfMount(mount),
+  }));
 }
 
 /**
@@ -181,11 +203,3 @@ function otherDevices(mounts: readonly proc.Mount[], named: ReadonlySet<proc.Mou
 }
 
 const IMAGES: ReadonlySet<string> = new Set(['squashfs', 'iso9660', 'erofs', 'cramfs', 'devtmpfs']);
-
-/** Matches by device number. Some file systems (btrfs) have a device number of their own; they match by the name of the mounted device. */
-function countersOf(disks: readonly proc.DiskCounters[], mount: proc.Mount): proc.DiskCounters | undefined {
-  return (
-    disks.find(({ deviceNumber }) => deviceNumber === mount.deviceNumber) ??
-    disks.find(({ name }) => mount.source.startsWith('/dev/') && name === basename(mount.source))
-  );
-}

@@ -37,6 +37,7 @@ export interface LoadedConfig {
   readonly birthPath: string;
   readonly dutiesPath: string;
   readonly drivesPath: string;
+  readonly devicesPath: string;
   readonly adminSocket: string;
   readonly apiSocket: string;
   /** The snapshot that this node begins with; null: it begins empty, or joins others. */
@@ -69,6 +70,7 @@ export function loadConfig(path: string): LoadedConfig {
     birthPath: at(config.birthFile),
     dutiesPath: at(nodeLayout.duties),
     drivesPath: join(dirname(at(config.birthFile)), nodeLayout.drives),
+    devicesPath: join(dirname(at(config.birthFile)), nodeLayout.devices),
     adminSocket,
     apiSocket: resolve(dirname(adminSocket), API_SOCKET),
     seed: config.seed === undefined ? null : { ...config.seed, path: at(config.seed.file) },

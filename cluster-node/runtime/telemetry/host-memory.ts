@@ -2,8 +2,10 @@
  * Reads how much memory this process can have, from the machine and from every control group that it is in. Node's own
  * figures miss the limits of parent groups, and count a group's page cache as used.
  */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
+import { parseMemory } from '../../metrics/proc.ts';
+import { ARC_STATS } from '../../metrics/read-proc.ts';
 
 export interface HostMemory {
   /** The machine's memory, or the lowest limit of a control group. */
@@ -33,9 +35,9 @@ const hierarchies = [
 ];
 
 export function readHostMemory(read: Read = readIfThere): HostMemory {
-  const meminfo = read('/proc/meminfo');
-  const totalBytes = bytesIn(meminfo, 'MemTotal') ?? totalmem();
-  const machine = { limitBytes: totalBytes, usedBytes: totalBytes - (bytesIn(meminfo, 'MemAvailable') ?? totalBytes) };
+  const memory = parseMemory(read('/proc/meminfo'), read(`/proc/${ARC_STATS}`));
+  const totalBytes = memory.totalBytes ?? totalmem();
+  const machine = { limitBytes: totalBytes, usedBytes: totalBytes - (memory.availableBytes ?? totalBytes) };
   const pools = [machine, ...limitedGroups(read, totalBytes)];
   const ownBytes = bytesIn(read('/proc/self/status'), 'RssAnon') ?? totalBytes;
   const machineBytes = Math.min(...pools.map(({ limitBytes }) => limitBytes));
@@ -67,7 +69,7 @@ function bytesIn(text: string, name: string): number | null {
 
 function readIfThere(path: string): string {
   try {
-    return readFileSync(path, 'utf8');
+    return existsSync(path) ? readFileSync(path, 'utf8') : '';
   } catch {
     return '';
   }

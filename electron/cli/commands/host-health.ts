@@ -1,6 +1,14 @@
 /** The health of hosts, disks and drives, with reasons. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { describeWatch, type Forecast, type HostHealth, type HostHealthSummary } from '../../contract/host-health.ts';
+import { type Layer, layerDetails, layerName, layerStateInWords } from '../../../cluster-node/contract/devices.ts';
+import {
+  amountInWords,
+  cardColumns,
+  describeWatch,
+  type Forecast,
+  type HostHealth,
+  type HostHealthSummary,
+} from '../../contract/host-health.ts';
 import type { Columns } from '../../contract/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { command } from '../command.ts';
@@ -12,9 +20,9 @@ import type { ReadingClient } from '../reading-client.ts';
 import { table } from '../table.ts';
 
 export const healthCommand = command('host health [hosts...]', {
-  about: 'show disks, memory, temperatures and drives; exit code 1 for a critical finding',
+  about: 'show storage, network, memory and the busiest programs; exit code 1 for a critical finding',
   args: { hosts: 'default: a summary of all' },
-  options: { '--accept-drives': "take the drives' current values as the baseline" },
+  options: { '--accept-drives': 'take drives, paths and network cards as they are now as the baseline' },
   engine: 'none',
   run(given) {
     if (!given.acceptDrives) return withEngineToRead(given, (client) => printHealth(given, client));
@@ -32,7 +40,7 @@ async function printHealth(
   const nameOf = ({ hostId }: HostHealthSummary) => fleet.hosts.find((one) => one.hostId === hostId)?.name ?? hostId;
   const hostIds = given.hosts.map((name) => findHost(fleet, name).hostId);
   for (const hostId of hostIds) await before?.(hostId);
-  const named = await Promise.all(hostIds.map((hostId) => client.health.get({ hostId })));
+  const named = await Promise.all(hostIds.map((hostId) => detailsOf(client, hostId)));
   const hosts = named.length > 0 ? named : await client.health.list();
   printResult(given, { hosts }, () =>
     named.length > 0
@@ -40,6 +48,22 @@ async function printHealth(
       : (table(hosts, { host: nameOf, ...summaryColumns }) ?? 'No hosts yet.'),
   );
   if (hosts.some(({ level }) => level === 'bad')) process.exitCode = 1;
+}
+
+type Details = HostHealth & { readonly busiest: Awaited<ReturnType<ReadingClient['health']['busiest']>> };
+
+/** An agent sends its first reading of the devices within this time, even if a tool hangs. */
+const FIRST_DEVICES_MS = 20_000;
+
+async function detailsOf(client: ReadingClient, hostId: string): Promise<Details> {
+  const busiest = await client.health
+    .busiest({ hostId })
+    .catch(() => ({ programs: [], unknown: 'The running console is of an earlier release.' }));
+  for (const endMs = performance.now() + FIRST_DEVICES_MS; ; await sleep(250)) {
+    const health = await client.health.get({ hostId });
+    const mayCome = busiest.unknown === null && health.watches?.length && performance.now() < endMs;
+    if (health.devices !== undefined || !mayCome) return { ...health, busiest };
+  }
 }
 
 /** An agent asks all drives within this time. */
@@ -54,8 +78,8 @@ async function acceptDrives(client: EngineClient, hostId: string): Promise<void>
   for (const warning of (await client.health.acceptDrives({ hostId })).warnings ?? []) note(warning);
 }
 
-function describe(host: HostHealth, name: string): Lines {
-  const { disks, drives, syncs, unknowns, reasons, watches = [] } = host;
+function describe(host: Details, name: string): Lines {
+  const { disks, drives, syncs, unknowns, reasons, busiest, devices = [], watches = [] } = host;
   return [
     `${name}: ${host.level}. ${host.headline}`,
     reasons.map(({ level, subject, text, nextStep }) => [
@@ -63,11 +87,21 @@ function describe(host: HostHealth, name: string): Lines {
       labelled('        next: ', nextStep),
     ]),
     table(disks, diskColumns) ?? [],
+    devices.map(({ dataDir, layers }) => [`${dataDir} lies on:`, layers.map(describeLayer)]),
     table(drives, driveColumns) ?? [],
+    table(devices[0]?.cards ?? [], cardColumns) ?? [],
+    busiest.unknown === null
+      ? ['busiest programs:', table(busiest.programs, programColumns) ?? []]
+      : `unknown: busiest programs: ${busiest.unknown}`,
     syncs.map(({ node, text }) => `syncs of ${node}: ${text}`),
     watches.map((watch) => `while no console runs: ${describeWatch(watch)}`),
     unknowns.map(({ subject, why }) => `unknown: ${subject}: ${why}`),
   ];
+}
+
+function describeLayer(layer: Layer): string {
+  const details = layerDetails(layer);
+  return `${'  '.repeat(layer.depth + 1)}${layerName(layer)}${details && ` (${details})`}: ${layerStateInWords(layer)}`;
 }
 
 const summaryColumns: Columns<HostHealthSummary> = {
@@ -86,6 +120,13 @@ const diskColumns: Columns<HostHealth['disks'][number]> = {
   'flush ms': (one) => one.flushLatencyMs?.toFixed(1) ?? null,
   queue: (one) => one.queueDepth?.toFixed(1) ?? null,
   full: (one) => sayForecast(one.forecast),
+};
+
+const programColumns: Columns<Details['busiest']['programs'][number]> = {
+  by: ({ resource }) => ({ cpu: 'CPU', memory: 'memory', disk: 'writes' })[resource],
+  program: ({ kind, name }) => (kind === 'process' ? name : '(whole unit)'),
+  unit: ({ kind, name, unit }) => (kind === 'unit' ? name : (unit ?? '–')),
+  uses: amountInWords,
 };
 
 const driveColumns: Columns<HostHealth['drives'][number]> = {

@@ -11,6 +11,7 @@ export function healthHandlers({ health, hosts }: { readonly health: HostHealths
     list: os.list.handler(() => health.list()),
     changes: os.changes.handler(({ signal }) => changesOf(health.watch(signal))),
     get: os.get.handler(({ input }) => health.get(hosts.get(input.hostId).hostId)),
+    busiest: os.busiest.handler(({ input }) => health.busiest(hosts.get(input.hostId).hostId)),
     acceptDrives: os.acceptDrives.handler(({ input }) => health.acceptDrives(hosts.get(input.hostId).hostId)),
   });
 }

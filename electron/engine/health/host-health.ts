@@ -2,6 +2,7 @@
  * The health of hosts. Only some samples contain sensor and drive readings. This class keeps the last ones and drops
  * them when they are too old. The first readings of each drive are stored in the fleet file, to detect changes.
  */
+import { type Devices, DEVICES_EVERY_MS } from '../../../cluster-node/contract/devices.ts';
 import {
   type Drive,
   type DriveBaseline,
@@ -9,6 +10,7 @@ import {
   type Drives,
   type Hardware,
 } from '../../../cluster-node/contract/hardware.ts';
+import type { Neighbour } from '../../../cluster-node/contract/recording.ts';
 import type { Forecast, HostHealth, HostHealthSummary, NodeWatch } from '../../contract/host-health.ts';
 import { diskSubject } from '../../contract/metrics.ts';
 import type { ReceivedSample } from '../agents/agent-session.ts';
@@ -25,6 +27,7 @@ import { judgeSync, notHeard } from './pure/sync-verdict.ts';
 
 /** Readings are dropped after this time. That allows for three missed ones. */
 const HARDWARE_FRESH_MS = 35_000;
+const DEVICES_FRESH_MS = 4 * DEVICES_EVERY_MS;
 /** A sample that arrives so soon after an answer may have been taken before it. */
 const OVERTAKEN_MS = 2000;
 const BASELINES = 'driveBaseline';
@@ -40,6 +43,7 @@ export class HostHealths {
   readonly #options: LiveContext;
   readonly #hardware = new Map<string, Dated<Hardware>>();
   readonly #drives = new Map<string, Dated<Drives>>();
+  readonly #devices = new Map<string, Dated<Devices[]>>();
   /** What each node has answered when its drives were accepted. */
   readonly #accepted = new Map<string, Dated<HostReport>>();
   /** Cached from the fleet file. */
@@ -50,7 +54,8 @@ export class HostHealths {
   }
 
   take({ hostId, atUnixMs, sample }: ReceivedSample): void {
-    const { hardware, drives } = sample.host;
+    const { hardware, drives, devices } = sample.host;
+    if (devices) this.#devices.set(hostId, { atUnixMs, value: devices });
     if (hardware) this.#hardware.set(hostId, { atUnixMs, value: hardware });
     if (!drives) return;
     this.#drives.set(hostId, { atUnixMs, value: drives });
@@ -76,6 +81,7 @@ export class HostHealths {
   forget(hostId: string): void {
     this.#hardware.delete(hostId);
     this.#drives.delete(hostId);
+    this.#devices.delete(hostId);
   }
 
   /** All hosts, without forecasts, which take long to compute. */
@@ -114,7 +120,20 @@ export class HostHealths {
         return `${node} of ${cluster} may still compare with the earlier values. Accept them again when it works. ${message}`;
       }
     };
-    return { drives: known.length, warnings: (await Promise.all(this.#watches(hostId).map(tell))).flat() };
+    const warnings = (await Promise.all(this.#watches(hostId).map(tell))).flat();
+    // That reading has what the nodes have just forgotten.
+    this.#devices.delete(hostId);
+    return { drives: known.length, warnings };
+  }
+
+  async busiest(hostId: string): Promise<{ programs: Neighbour[]; unknown: string | null }> {
+    if (this.#findings(hostId, new Map()).sample === null)
+      return { programs: [], unknown: 'The host is not reporting.' };
+    try {
+      return { ...(await this.#options.agents.call(hostId, 'busiest', {})), unknown: null };
+    } catch (error) {
+      return { programs: [], unknown: failureOf(error).message };
+    }
   }
 
   async get(hostId: string): Promise<HostHealth> {
@@ -123,6 +142,7 @@ export class HostHealths {
       disks.map(async ({ mountPoint }) => [mountPoint, await this.#forecast(hostId, mountPoint)] as const),
     );
     const forecasts = new Map(foretold);
+    const devices = this.#freshDevices(hostId);
     const findings = this.#findings(hostId, forecasts);
     return {
       ...judgeHost(findings),
@@ -135,6 +155,7 @@ export class HostHealths {
       drives: findings.verdicts.map(({ drive }) => drive),
       drivesAtUnixMs: this.#freshDrives(hostId)?.atUnixMs ?? null,
       drivesUnknown: findings.drives?.unknown ?? null,
+      ...(devices && { devices: devices.value, devicesAtUnixMs: devices.atUnixMs }),
       syncs: this.#syncs(hostId),
       watches: this.#watches(hostId),
     };
@@ -153,6 +174,7 @@ export class HostHealths {
       sampledAtUnixMs: isFresh ? seen.observedAtUnixMs : null,
       clock: { offsetMs: agents.clockOffsetMs(hostId), doubtMs: agents.clockDoubtMs(hostId) },
       hardware: this.#freshHardware(hostId)?.value ?? null,
+      devices: this.#freshDevices(hostId)?.value,
       drives,
       verdicts: (drives?.found ?? []).map((drive) => judgeDrive(drive, this.#baselineOf(hostId, drive))),
       forecasts,
@@ -215,6 +237,10 @@ export class HostHealths {
 
   #freshHardware(hostId: string): Dated<Hardware> | null {
     return this.#fresh(this.#hardware.get(hostId), HARDWARE_FRESH_MS);
+  }
+
+  #freshDevices(hostId: string): Dated<Devices[]> | null {
+    return this.#fresh(this.#devices.get(hostId), DEVICES_FRESH_MS);
   }
 
   #freshDrives(hostId: string): Dated<Drives> | null {

@@ -58,7 +58,7 @@ function textOf(text: string, origin: Origin): Part {
 
 function rangeOf(range: string, origin: Origin): Part {
   const [, first, last, step = '1'] =
-    /^(\d{0,9}):(\d{1,9})(?::(\d{1,9}))?$/.exec(range) ?? /^([a-z]):([a-z])(?::(\d{1,9}))?$/i.exec(range) ?? [];
+    /^(\d{0,15}):(\d{1,15})(?::(\d{1,9}))?$/.exec(range) ?? /^([a-z]):([a-z])(?::(\d{1,9}))?$/i.exec(range) ?? [];
   if (first === undefined || last === undefined || Number(step) === 0)
     refuse(origin, 'write a range as [1:9], [01:20], [a:f], or with a step as [1:9:2].');
   const isLetters = LETTERS.includes(last);

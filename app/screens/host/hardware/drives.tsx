@@ -25,7 +25,10 @@ export function Drives(props: { host: HostView; details: HostHealth; onAccepted:
   const foundByNodes = watches.flatMap(({ report }) => report?.findings ?? []);
   const changed =
     drives.some(({ changes }) => changes.length > 0) ||
-    foundByNodes.some(({ part, level }) => part === 'drive' && level === 'bad');
+    foundByNodes.some(({ part, level }) => part === 'network' || (part === 'drive' && level === 'bad')) ||
+    (props.details.devices ?? []).some(({ layers }) =>
+      layers.some(({ kind, state }) => kind === 'multipath' && state === 'degraded'),
+    );
   return (
     <SectionCard
       title="Drives"
@@ -78,8 +81,8 @@ function AcceptDrives(props: { host: HostView; isOffered: boolean; onAccepted: (
         >
           <p>
             From now on, changes are shown relative to today's values. The earlier baseline is deleted. Existing defects
-            remain listed as findings. The nodes on this host do the same and forget drives that are gone, so their
-            alerts about these changes end.
+            remain listed as findings. The nodes on this host do the same and forget drives, paths and links that are
+            gone and earlier speeds, so their alerts about these changes end.
           </p>
         </ChangeDialog>
       )}

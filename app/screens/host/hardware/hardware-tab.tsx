@@ -10,6 +10,7 @@ import { Card } from '../../../ui/card.tsx';
 import { FindingIcon } from '../../../ui/condition.tsx';
 import { Fold } from '../../../ui/fold.tsx';
 import { formatCount } from '../../../words/format.ts';
+import { Cards, Storage } from './devices.tsx';
 import { Drives } from './drives.tsx';
 import { SectionCard } from './section-card.tsx';
 
@@ -22,6 +23,10 @@ export function HardwareTab(props: { host: HostView; details: HostHealth | null;
   const { hardware, hardwareAtUnixMs: at } = details;
   return (
     <>
+      <div className="grid items-start gap-3.5 min-[1600px]:grid-cols-2">
+        <Storage details={details} />
+        <Cards details={details} />
+      </div>
       <Drives host={host} details={details} onAccepted={onAccepted} />
       <NodeWatches details={details} />
       <div className="grid grid-cols-2 items-start gap-3.5">

@@ -21,6 +21,7 @@ import { formatOffset } from '../../../words/format.ts';
 import { freshnessOf } from '../../../words/freshness.ts';
 import { CheckCard } from '../setup/check-card.tsx';
 import { Facts } from '../setup/facts.tsx';
+import { BusiestPrograms } from './busiest-programs.tsx';
 import { DiskTable } from './disk-table.tsx';
 import { forecastInWords } from './forecast.ts';
 
@@ -47,6 +48,7 @@ export function OverviewTab(props: { host: HostView; health: HostHealthSummary |
         <HostNodes host={host} details={details} />
       </div>
       <HostFigures host={host} health={health} />
+      <BusiestPrograms hostId={host.hostId} />
       <DiskTable host={host} details={details} />
       <FillingDisks details={details} />
       <Suspense>

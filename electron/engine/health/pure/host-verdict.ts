@@ -1,15 +1,18 @@
 /**
  * Judges a host by everything that is known about it. Each reason has a next step. Unknown readings are listed as well.
  */
+import { type Devices, layerName } from '../../../../cluster-node/contract/devices.ts';
 import type { Drives, Hardware } from '../../../../cluster-node/contract/hardware.ts';
 import type { DiskSample, HostSample } from '../../../../cluster-node/contract/sample.ts';
 import { formatDuration, roughly, formatPercent } from '../../../../cluster-node/contract/wording.ts';
+import { networkReasons, storageReasons } from '../../../../cluster-node/judgement/device-troubles.ts';
 import {
   cpuReasons,
   FREE_SPACE,
   heatReasons,
   memoryErrorReasons,
   raidReasons,
+  SEE_BUSIEST,
   share,
   spaceReasons,
 } from '../../../../cluster-node/judgement/host-troubles.ts';
@@ -28,6 +31,7 @@ export interface HostFindings {
   /** null: not read, or too old. */
   readonly hardware: Hardware | null;
   readonly drives: Drives | null;
+  readonly devices?: readonly Devices[] | undefined;
   readonly verdicts: readonly DriveVerdict[];
   readonly foundByNodes?: readonly HostFinding[];
   /** Keyed by mount point. Empty if forecasts were not computed. */
@@ -50,7 +54,7 @@ export function judgeHost(findings: HostFindings): HostHealthSummary {
   const reasons = [
     ...sample.disks.flatMap((disk) => diskReasons(disk, findings)),
     ...driveReasons(findings),
-    ...raidReasons(hardware),
+    ...deviceReasons(findings),
     ...memoryReasons(sample, hardware),
     ...heatReasons(hardware),
     ...cpuReasons(sample).map((reason) => ({ ...reason, figure: 'cpu' as const })),
@@ -75,6 +79,19 @@ function driveReasons({ verdicts, foundByNodes = [] }: HostFindings): HealthReas
   for (const { part, ...found } of foundByNodes)
     if (part === 'drive' && found.level === 'bad' && !isSaid(found)) reasons.push(found);
   return reasons;
+}
+
+/** The nodes' findings come with the first sample, and the agent's reading also while they are down. */
+function deviceReasons({ hardware, devices = [], foundByNodes = [] }: HostFindings): HealthReason[] {
+  const sources = [
+    ...devices.map(({ layers, cards }) => [...storageReasons(layers), ...networkReasons(cards)]),
+    ...foundByNodes.map(({ part, ...found }) => (part === 'array' || part === 'network' ? [found] : [])),
+    raidReasons(hardware),
+  ];
+  return sources.reduce((all, more) => [
+    ...all,
+    ...more.filter((one) => !all.some(({ subject }) => subject === one.subject)),
+  ]);
 }
 
 function diskReasons(disk: DiskSample, { forecasts, nowUnixMs }: HostFindings): HealthReason[] {
@@ -115,7 +132,7 @@ function memoryReasons(sample: HostSample, hardware: Hardware | null): HealthRea
       subject: 'memory',
       figure: 'memory',
       text: `${formatPercent(1 - used)} of it is available.`,
-      nextStep: 'See what uses it: `ps aux --sort=-rss`.',
+      nextStep: SEE_BUSIEST,
     });
   return found;
 }
@@ -129,14 +146,10 @@ function pressureReasons({ pressure }: HostSample): HealthReason[] {
     say(
       'memory',
       `All tasks wait for memory ${Math.round(pressure.memory?.fullAvg10 ?? 0)} % of the time.`,
-      'See what uses it: `ps aux --sort=-rss`.',
+      SEE_BUSIEST,
     );
   if ((pressure.io?.fullAvg10 ?? 0) >= 40)
-    say(
-      'disks',
-      `All tasks wait for disks ${Math.round(pressure.io?.fullAvg10 ?? 0)} % of the time.`,
-      'See what uses them: `iotop`, `iostat -x`.',
-    );
+    say('disks', `All tasks wait for disks ${Math.round(pressure.io?.fullAvg10 ?? 0)} % of the time.`, SEE_BUSIEST);
   return found;
 }
 
@@ -163,7 +176,7 @@ function syncReason(node: string, { level, text }: SyncVerdict): HealthReason[] 
     : [];
 }
 
-function unknownsOf({ hardware, drives, verdicts, clock }: HostFindings): HostHealthSummary['unknowns'] {
+function unknownsOf({ hardware, devices, drives, verdicts, clock }: HostFindings): HostHealthSummary['unknowns'] {
   const late = 'not read yet, or the data is too old';
   const sections = [
     { subject: 'temperature', why: hardware ? hardware.temperatures.unknown : late },
@@ -172,6 +185,9 @@ function unknownsOf({ hardware, drives, verdicts, clock }: HostFindings): HostHe
     { subject: 'drives', why: drives ? drives.unknown : late },
     { subject: 'clock', why: clock.doubtMs === null ? 'its offset was measured in one direction only' : null },
     ...unknownDrives(verdicts),
+    ...(devices
+      ? unknownLayers(devices)
+      : [{ subject: 'storage and network', why: `${late}, or the host runs an earlier release` }]),
   ];
   return sections.flatMap(({ subject, why }) => (why === null ? [] : [{ subject, why }]));
 }
@@ -183,6 +199,14 @@ function unknownDrives(verdicts: HostFindings['verdicts']) {
   return [...byReason.values()].map((same) => ({
     subject: `drive${same.length > 1 ? 's' : ''} ${[...new Set(same.map(({ device }) => device))].join(', ')}`,
     why: same[0]?.unknown ?? null,
+  }));
+}
+
+function unknownLayers(devices: readonly Devices[]) {
+  const layers = devices.flatMap((one) => one.layers).filter(({ state }) => state === 'unknown');
+  return [...Map.groupBy(layers, ({ why }) => why ?? null)].map(([why, same]) => ({
+    subject: [...new Set(same.map(layerName))].join(', '),
+    why,
   }));
 }
 

@@ -23,6 +23,7 @@ import { backupSender } from './backup-sender.ts';
 import { drivesTimer } from './drives-timer.ts';
 import { equivalentContacts } from './former-contacts.ts';
 import type { Access, FileResource, Phase, Resource } from './resources.ts';
+import { storageReader } from './storage-reader.ts';
 import { unitOf } from './unit.ts';
 
 export interface DesiredInput {
@@ -149,6 +150,7 @@ function systemResources(input: DesiredInput): Resource[] {
     folder('Configuration', parentOf(wantsOf(node.unit)), root(0o755)),
     ...unit(input, root(0o644)),
     ...backupSender(member.nodeId, node, input.digest),
+    ...storageReader(member.nodeId, node, input.digest),
     ...drivesTimer(member.nodeId, node, input.digest),
     ...service(input),
   ];

@@ -3,18 +3,20 @@
  * the programs, folders and user. Files of other nodes stay.
  */
 import {
+  backupSenderOf,
   dataDirOn,
   type HostPlace,
-  packetFaultsOf,
   lingerNoteIn,
   nodeLayout,
+  packetFaultsOf,
+  storageReaderOf,
   SYSTEM_USER,
   wantsOf,
 } from '../../../../cluster-node/contract/host-layout.ts';
-import { noBackupSender } from './backup-sender.ts';
 import { noDrivesTimer } from './drives-timer.ts';
 import type { ObservedHost } from './observed-host.ts';
 import type { Phase, Resource } from './resources.ts';
+import { noSocketService } from './socket-service.ts';
 
 export interface GoneInput {
   readonly place: HostPlace;
@@ -52,7 +54,13 @@ function service({ place, nodeId, kept }: GoneInput): Resource[] {
   const ours = unit.scope === 'system' ? [parentOf(wants)] : [parentOf(wants), ...ancestors(folder, 3)];
   return [
     { phase: 'Stop node', kind: 'noService', nodeId, unit },
-    ...(place.name === 'system' ? [...noDrivesTimer(nodeId), ...noBackupSender(nodeId), noPacketFaults(nodeId)] : []),
+    ...(place.name === 'system'
+      ? [
+          ...noDrivesTimer(nodeId),
+          ...[backupSenderOf(nodeId), storageReaderOf(nodeId)].flatMap(noSocketService),
+          noPacketFaults(nodeId),
+        ]
+      : []),
     ...files.map((path): Resource => ({ phase: 'Remove data', kind: 'noFile', path })),
     ...ours.filter((path) => !kept.has(path)).map((path) => emptyFolder('Remove data', path)),
   ];

@@ -3,7 +3,12 @@
  * name them and say what to do.
  */
 import * as z from 'zod';
-import { backupSenderOf, drivesTimerOf, type HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import {
+  backupSenderOf,
+  drivesTimerOf,
+  type HostPlace,
+  storageReaderOf,
+} from '../../../../cluster-node/contract/host-layout.ts';
 import type { ObservedHost } from './observed-host.ts';
 import type { Resource } from './resources.ts';
 import { generationIn, setAsideTo } from './set-aside.ts';
@@ -122,8 +127,8 @@ function identityIn(text: string): z.infer<typeof configIdentitySchema> | null {
 
 function unitObstacle({ place, nodeId, observed, home }: ObstacleInput): Obstacle | null {
   const { timer, service } = drivesTimerOf(nodeId);
-  const sender = backupSenderOf(nodeId);
-  const units = [place.node(nodeId).unit, timer, service, sender.socket, sender.service];
+  const ofSockets = [backupSenderOf(nodeId), storageReaderOf(nodeId)].flatMap((one) => [one.socket, one.service]);
+  const units = [place.node(nodeId).unit, timer, service, ...ofSockets];
   const other = units.find(({ path }) => observed.contents.get(path)?.includes(nodeId) === false);
   return other ? foreign([shownPath(other.path, home)]) : null;
 }

@@ -10,11 +10,13 @@ import {
   hostPlace,
   type NodePlace,
   type NodeUnit,
+  storageReaderOf,
   SYSTEM_USER,
-  WATCHDOG_SECONDS,
   wantsOf,
+  WATCHDOG_SECONDS,
 } from '../../../../cluster-node/contract/host-layout.ts';
 import { DRIVES_FILE_VARIABLE } from '../../../../cluster-node/contract/host-report.ts';
+import { STORAGE_SOCKET_VARIABLE } from '../../../../cluster-node/contract/storage-tools.ts';
 import type { Resource } from './resources.ts';
 
 export interface UnitInput {
@@ -64,6 +66,7 @@ function systemUnit(node: UnitInput): string {
       ['Environment', 'SYNOD_BOOT_ID=%b'],
       ['Environment', `${DRIVES_FILE_VARIABLE}=${drivesTimerOf(node.nodeId).reading}`],
       ['Environment', `${SENDER_VARIABLE}=${backupSenderOf(node.nodeId).address}`],
+      ['Environment', `${STORAGE_SOCKET_VARIABLE}=${storageReaderOf(node.nodeId).address}`],
       ['User', SYSTEM_USER],
       ['Group', SYSTEM_USER],
       ['UMask', '0077'],
@@ -188,7 +191,7 @@ export function noUnitFiles(trigger: NodeUnit, service: NodeUnit): Resource[] {
     .map((path) => ({ phase: 'Remove data', kind: 'noFile', path }));
 }
 
-type Setting = readonly [name: string, value: string];
+export type Setting = readonly [name: string, value: string];
 
 export function unitText(
   sections: Partial<Record<'Unit' | 'Service' | 'Timer' | 'Socket' | 'Install', readonly Setting[]>>,
@@ -206,6 +209,6 @@ function quoted(path: string): string {
 }
 
 /** In commands, dollar signs must be escaped as well, because they start variables (systemd.service(5)). */
-function inCommand(path: string): string {
+export function inCommand(path: string): string {
   return quoted(path).replaceAll('$', () => '$$');
 }

@@ -110,6 +110,7 @@ export class SimulatedAgent {
       testBackup: notSimulated,
       injectFault: notSimulated,
       acceptDrives: notSimulated,
+      busiest: notSimulated,
       heldSlots: notSimulated,
       heldValue: notSimulated,
       prefixSizes: notSimulated,

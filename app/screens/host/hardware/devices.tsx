@@ -1,0 +1,105 @@
+/** What the nodes' data lies on, drawn as a tree from the file system down to the drives, and the network cards. */
+import {
+  type Layer,
+  layerDetails,
+  layerKinds,
+  layersBelow,
+  layerStateInWords,
+  layerStates,
+} from '../../../../cluster-node/contract/devices.ts';
+import { cardColumns, type DriveHealth, type HostHealth } from '../../../../electron/contract/host-health.ts';
+import { cn } from '../../../ui/class-names.ts';
+import { FindingIcon } from '../../../ui/condition.tsx';
+import { Prose } from '../../../ui/prose.tsx';
+import { Table } from '../../../ui/table.tsx';
+import { SectionCard } from './section-card.tsx';
+
+const tones = { ok: 'text-dim', unknown: 'text-dim', warn: 'font-medium text-warn', bad: 'font-medium text-bad' };
+/** A line down from the layer above, and one across to this layer. The last member ends the first line. */
+const BRANCH =
+  'relative ml-2 pl-4 before:absolute before:top-0 before:left-0 before:h-full before:border-l before:border-edge last:before:h-3.5 after:absolute after:top-3.5 after:left-0 after:w-3 after:border-t after:border-edge';
+
+export function Storage({ details: { devices, devicesAtUnixMs, drives } }: { details: HostHealth }) {
+  const section = devices ? { found: devices, unknown: null } : null;
+  return (
+    <SectionCard
+      title="What the data lies on"
+      section={section}
+      at={devicesAtUnixMs ?? null}
+      none="This host has no node."
+    >
+      <div className="grid gap-3" data-testid="storage-chain">
+        {devices?.map(({ dataDir, layers }) => (
+          <section key={dataDir} aria-label={dataDir}>
+            <p className="mb-1 font-mono text-xs text-dim [overflow-wrap:anywhere]">{dataDir}</p>
+            <Layers layers={layers} drives={drives} />
+          </section>
+        ))}
+      </div>
+    </SectionCard>
+  );
+}
+
+function Layers({ layers, drives }: { layers: readonly Layer[]; drives: readonly DriveHealth[] }) {
+  const tops = layers.filter(({ depth }) => depth === layers[0]?.depth);
+  if (tops.length === 0) return null;
+  return (
+    <ul>
+      {tops.map((layer) => (
+        <li key={`${layer.name} ${layer.serial}`} className={cn(layer.depth > 0 && BRANCH)}>
+          <LayerLine layer={layer} smart={drives.find(({ serial }) => serial === layer.serial)?.level} />
+          <Layers layers={layersBelow(layers, layer)} drives={drives} />
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+function LayerLine({ layer, smart }: { layer: Layer; smart: DriveHealth['level'] | undefined }) {
+  const { kind, name, state, progressRatio, why } = layer;
+  const isAiling = state === 'online' && (smart === 'warn' || smart === 'bad');
+  const level = isAiling ? smart : layerStates[state].level;
+  return (
+    <div className="flex gap-2 py-1">
+      <FindingIcon level={level} className="mt-0.5" />
+      <p className="flex min-w-0 flex-wrap items-baseline gap-x-2.5 [overflow-wrap:anywhere]">
+        <span>
+          {layerKinds[kind]} <b className="font-semibold">{name}</b>
+        </span>
+        <span className={tones[level]}>
+          {layerStateInWords(layer)}
+          {isAiling && ', but SMART shows a problem'}
+        </span>
+        {progressRatio !== undefined && (
+          <span aria-hidden className="h-1.5 w-24 self-center overflow-hidden rounded-full bg-line">
+            <span className="block h-full bg-accent" style={{ width: `${100 * progressRatio}%` }} />
+          </span>
+        )}
+        <span className="text-dim">{layerDetails(layer)}</span>
+        {state === 'unknown' && why && <Prose className="basis-full text-xs text-dim" text={why} />}
+      </p>
+    </div>
+  );
+}
+
+export function Cards({ details: { devices, devicesAtUnixMs, reasons } }: { details: HostHealth }) {
+  const cards = devices?.[0]?.cards;
+  return (
+    <SectionCard
+      title="Network cards"
+      section={cards ? { found: cards, unknown: null } : null}
+      at={devicesAtUnixMs ?? null}
+      none="The kernel shows no network card, as in a container."
+    >
+      <Table
+        data-testid="network-cards"
+        rows={cards ?? []}
+        columns={cardColumns}
+        figures={['speed', 'errors since boot']}
+        rowClass={({ name, bond, link }) =>
+          bond !== undefined && link !== 'up' ? tones.bad : reasons.some(({ card }) => card === name) && tones.warn
+        }
+      />
+    </SectionCard>
+  );
+}

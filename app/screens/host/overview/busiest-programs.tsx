@@ -1,0 +1,45 @@
+/** The programs that use most of a host. It is measured only while this card is shown. */
+import { useQuery } from '@tanstack/react-query';
+import { amountInWords } from '../../../../electron/contract/host-health.ts';
+import { calls } from '../../../state/calls.ts';
+import { Card } from '../../../ui/card.tsx';
+import { Unknown } from '../../../ui/figures.tsx';
+
+const ASK_EVERY_MS = 10_000;
+const titles = { cpu: 'CPU', memory: 'Memory', disk: 'Writes to disks' };
+
+export function BusiestPrograms({ hostId }: { hostId: string }) {
+  const { data, isError } = useQuery(
+    calls.health.busiest.queryOptions({ input: { hostId }, refetchInterval: ASK_EVERY_MS }),
+  );
+  const unknown = isError ? 'The engine does not answer.' : data?.unknown;
+  return (
+    <Card title="Busiest programs now" testId="busiest-programs">
+      {unknown ? (
+        <p className="text-dim">
+          <Unknown /> {unknown}
+        </p>
+      ) : (
+        <div className="grid min-h-20 grid-cols-3 gap-6">
+          {Object.entries(titles).map(([resource, title]) => {
+            const programs = data?.programs.filter((one) => one.resource === resource) ?? [];
+            return (
+              <div key={resource} className="min-w-0">
+                <h3 className="text-2xs text-faint">{title}</h3>
+                {programs.length === 0 && <p className="text-dim">{data ? 'None seen.' : 'Measuring…'}</p>}
+                {programs.map((one) => (
+                  <p key={`${one.name} ${one.unit}`} className="flex justify-between gap-3">
+                    <span className="truncate" title={one.unit ?? one.name}>
+                      {one.name} <span className="text-xs text-dim">{one.unit}</span>
+                    </span>
+                    <span className="shrink-0">{amountInWords(one)}</span>
+                  </p>
+                ))}
+              </div>
+            );
+          })}
+        </div>
+      )}
+    </Card>
+  );
+}

@@ -1,0 +1,20 @@
+/** The kernel tells the state of LVM mirrors, multipath and ZFS only to their own programs, and mostly only to root. */
+
+/** In a node's environment: the socket at which root's systemd runs `STORAGE_SHELL`. */
+export const STORAGE_SOCKET_VARIABLE = 'SYNOD_STORAGE';
+export const END_OF_ANSWER = 'synod-end';
+
+const commands = {
+  dmsetup: 'dmsetup status --noflush',
+  zpool: 'zpool status -PLp',
+  btrfs: `findmnt -lnt btrfs -o UUID,TARGET | sort -uk1,1 | while read -r id at; do echo "uuid $id"; btrfs device stats "$at"; btrfs replace status -1 "$at"; echo; done`,
+};
+export type StorageTool = keyof typeof commands;
+
+const cases = Object.entries(commands).map(([tool, command]) => `${tool}) ${command};;`);
+
+/** Answers each line that names a tool. It changes nothing, and no word of a line reaches a command. */
+export const STORAGE_SHELL = [
+  'export LC_ALL=C PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"',
+  `while read -r tool; do case $tool in ${cases.join(' ')} esac </dev/null 2>/dev/null; echo ${END_OF_ANSWER}; done`,
+].join('; ');
