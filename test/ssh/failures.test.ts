@@ -46,6 +46,16 @@ async function failure(of: SshTarget, connectTimeoutMs = 3000): Promise<SshError
   throw new Error('it connected');
 }
 
+it.skipIf(!hasSshd).for([
+  ['PubkeyAcceptedAlgorithms ecdsa-sha2-nistp256', /forbids Ed25519|no key of the type ssh-ed25519/],
+  ['KexAlgorithms sntrup761x25519-sha512@openssh.com', /no key exchange algorithm.*the system's ssh/s],
+] as const)('a host with "%s" has that named', async ([line, named], { onTestFinished }) => {
+  const place = await startOpenSsh(line);
+  onTestFinished(place.stop);
+  const { problem, nextStep } = await failure(place.target, 20_000);
+  expect(`${problem} ${nextStep}`).toMatch(named);
+});
+
 describe('a host that cannot be reached', () => {
   it('refuses the connection', async () => {
     expect(await failure({ ...target, port: await freePort(), address: '127.0.0.1' })).toMatchObject({

@@ -1,4 +1,5 @@
 /** Finds out from the stderr of OpenSSH's client why it failed. Pure. */
+import { MAY_REFUSE_ED25519 } from '../basics/key-types.ts';
 import { SshError, type SshErrorDetails } from '../basics/ssh-error.ts';
 import { hostLabel, type SshTarget } from '../basics/target.ts';
 import { TURNED_AWAY, WRONG_PASSWORD } from '../ssh2/connect.ts';
@@ -67,8 +68,7 @@ const RULES: readonly [RegExp, (match: RegExpExecArray) => Reason][] = [
     ([, methods]) => ({
       kind: 'authFailed',
       problem: `the host refused the login; it accepts ${methods}`,
-      nextStep:
-        "Check the user name, and that the key or certificate is one that the host accepts: 'ssh -v' to it shows what is offered.",
+      nextStep: `Check the user name, and that the key or certificate is one that the host accepts: 'ssh -v' to it shows what is offered. ${MAY_REFUSE_ED25519}`,
     }),
   ],
   [

@@ -6,6 +6,7 @@ import type { Duplex } from 'node:stream';
 import ssh2, { type AnyAuthMethod, type AuthenticationType } from 'ssh2';
 import { Patience } from '../../../../cluster-node/basics/patience.ts';
 import { type Advice, asNextStep } from '../../status/advice.ts';
+import { adviceOnRefusedKeys } from '../basics/key-types.ts';
 import { type KnownHostLine, type OfferedHostKey, offeredHostKey } from '../basics/known-hosts.ts';
 import type { Link } from '../basics/link.ts';
 import { SshError } from '../basics/ssh-error.ts';
@@ -16,7 +17,7 @@ import { readKnownHosts } from '../keys/host-keys.ts';
 import { assertKeyFile, needsOpenSsh, waysWithKey } from '../keys/key-file.ts';
 import { judgeShownKey, type RevokedKeys, readRevokedKeys, type ShownKeyJudgement } from '../keys/revoked-keys.ts';
 import { Login } from './login.ts';
-import { ssh2Link, wrapInboundKey } from './ssh2-link.ts';
+import { onLoginAlgorithms, ssh2Link, wrapInboundKey } from './ssh2-link.ts';
 
 export interface ConnectOptions {
   /** known_hosts files, unless the target has its own. */
@@ -64,6 +65,7 @@ class Attempt {
   #offered: OfferedHostKey | undefined;
   #stage: 'reaching' | 'greeting' | 'loggingIn' = 'reaching';
   #patience: Patience | undefined;
+  #loginAlgorithms: readonly string[] | null = null;
   #settled = false;
   readonly #onAbort = (): void => this.#fail(abortedBeforeConnect(this.#parts.target));
 
@@ -86,6 +88,7 @@ class Attempt {
     });
     client.on('handshake', () => (this.#stage = 'loggingIn'));
     client.on('handshake', () => wrapInboundKey(client));
+    client.once('handshake', () => onLoginAlgorithms(client, (all) => (this.#loginAlgorithms = all)));
     const progress = () => this.#patience?.progress();
     client.once('connect', progress).once('handshake', progress);
     client.on('ready', () => this.#succeed());
@@ -193,6 +196,18 @@ class Attempt {
     if (this.#stage === 'loggingIn') return this.#loginError(cause);
     if (this.#stage === 'reaching') return reachError(host, cause);
     if (/lost before handshake/.test(cause.message)) return new SshError({ ...TURNED_AWAY, host, cause });
+    const unshared = /no matching (?:\S+>\S+ )?(key exchange|cipher|MAC|host key)/.exec(cause.message)?.[1];
+    if (unshared !== undefined) {
+      const problem = `the SSH handshake failed: the host accepts no ${unshared} algorithm that Synod's own SSH has`;
+      const needed = unshared === 'key exchange' ? 'others, such as a post-quantum exchange' : 'others';
+      return new SshError({
+        kind: 'protocol',
+        host,
+        problem,
+        ...asNextStep(needsOpenSsh(this.#parts.target, needed)),
+        cause,
+      });
+    }
     return new SshError({
       kind: 'protocol',
       host,
@@ -223,9 +238,7 @@ class Attempt {
     if (target.onlyOpenSsh !== undefined)
       return needsOpenSsh(target, `${target.onlyOpenSsh}, which is configured for it`);
     if (unsupportedKey !== null) return waysWithKey(target, unsupportedKey);
-    return hadPassword
-      ? WRONG_PASSWORD
-      : 'Check the user name, and put the public key into ~/.ssh/authorized_keys on the host or give another key.';
+    return hadPassword ? WRONG_PASSWORD : adviceOnRefusedKeys(this.#login.keyTypes, this.#loginAlgorithms);
   }
 }
 

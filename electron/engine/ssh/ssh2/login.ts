@@ -1,5 +1,5 @@
 /** Tries the target's login methods one after the other. Asks for a secret only when it is needed. */
-import type { AnyAuthMethod, AuthenticationType } from 'ssh2';
+import ssh2, { type AnyAuthMethod, type AuthenticationType } from 'ssh2';
 import { SECRET_FILE_BYTES } from '../../../contract/text-file.ts';
 import { usualSshAgent } from '../../computer/programs.ts';
 import { readSmallFile } from '../../computer/small-file.ts';
@@ -27,6 +27,7 @@ export class Login {
   unsupportedKey: string | null = null;
   #locked: { readonly path: string; readonly wasWrong: boolean } | null = null;
   #offered = false;
+  readonly #keyFiles: Extract<OpenedKey, { kind: 'open' }>[] = [];
   readonly #target: SshTarget;
   readonly #watch: LoginWatch;
   readonly #left: SshAuth[];
@@ -61,6 +62,15 @@ export class Login {
   /** The key that could not be opened, if nothing else was offered to the host. */
   get lockedKey(): { readonly path: string; readonly wasWrong: boolean } | null {
     return this.#offered ? null : this.#locked;
+  }
+
+  /** The types of the keys that were offered, such as "ssh-ed25519". */
+  get keyTypes(): string[] {
+    const keys = [
+      ...this.#keyFiles.map(({ key, passphrase }) => ssh2.utils.parseKey(key, passphrase)),
+      ...(this.#agent?.offered ?? []).map((blob) => ssh2.utils.parseKey(Buffer.from(blob, 'base64'))),
+    ];
+    return [...new Set(keys.flatMap((key) => (key instanceof Error ? [] : key.type)))];
   }
 
   /** True if the host refused a password. */
@@ -117,6 +127,7 @@ export class Login {
 
   #key(path: string, { key, passphrase }: Extract<OpenedKey, { kind: 'open' }>): AnyAuthMethod {
     this.tried.push(`key ${path}: refused by the host`);
+    this.#keyFiles.push({ kind: 'open', key, passphrase });
     const secret = passphrase === undefined ? {} : { passphrase };
     return { type: 'publickey', username: this.#target.user, key, ...secret };
   }

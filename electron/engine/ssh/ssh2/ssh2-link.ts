@@ -86,6 +86,17 @@ export function wrapInboundKey(client: Client): void {
   if (Buffer.isBuffer(decipher._decipherKey)) decipher._decipherKey = createSecretKey(decipher._decipherKey);
 }
 
+/** Tells the signature algorithms that the host announces for logins (RFC 8308). ssh2 does not publish them. */
+export function onLoginAlgorithms(client: Client, tell: (algorithms: readonly string[]) => void): void {
+  type Handler = (protocol: unknown, extensions: readonly { name: string; algs?: string[] }[]) => void;
+  const handlers = (client as unknown as { _protocol: { _handlers: { EXT_INFO: Handler } } })._protocol._handlers;
+  const original = handlers.EXT_INFO;
+  handlers.EXT_INFO = (protocol, extensions) => {
+    for (const { name, algs } of extensions) if (name === 'server-sig-algs' && algs) tell(algs);
+    original(protocol, extensions);
+  };
+}
+
 /** Destroys the socket, because ssh2 only does that if it is still writable. */
 function dropSocket(client: Client): void {
   innerOf(client)._sock?.destroy();
