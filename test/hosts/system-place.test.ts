@@ -203,6 +203,16 @@ describe.skipIf(obstacle !== null)(`the system place (skipped: ${obstacle})`, { 
     expect(await host.root("systemctl is-active 'synod_drives-*.timer'")).toBe('active\n');
   });
 
+  it("names a host that has another one's node", async () => {
+    const nodeId = (await lab.host(3).root('ls /etc/synod/nodes')).trim();
+    await lab.host(1).root(`mkdir /etc/synod/nodes/${nodeId}`);
+    const { items } = await under.client.hosts.check({ hostId: hostIds[0] ?? '' });
+    await lab.host(1).root(`rmdir /etc/synod/nodes/${nodeId}`);
+    expect(items.find(({ check }) => check === 'copied nodes')?.found).toContain(
+      `data of node-3 of orders (${nodeId}), which belongs on db3:`,
+    );
+  });
+
   it('is taken off until the hosts are what they were, wherever the engine is killed, and put back likewise', async () => {
     const random = new Random(seed);
     // The password lives in the engine that is killed.

@@ -177,6 +177,9 @@ async function itemsOf(
       heartbeatMs: request.heartbeatMs ?? DEFAULT_HEARTBEAT_MS,
       electionTimeoutMs: request.electionTimeoutMs ?? DEFAULT_ELECTION_TIMEOUT_MS,
     },
+    members: of.probe.nodeIds
+      .flatMap((nodeId) => parts.store.getMember(nodeId) ?? [])
+      .map((member) => ({ ...member, cluster: parts.store.cluster(member.clusterId).name })),
     others: await Promise.all(others.map((other) => plannedHost(parts, other.hostId, request))),
   });
 }

@@ -5,10 +5,12 @@
  */
 import * as z from 'zod';
 import type { Drive } from '../../../../cluster-node/contract/hardware.ts';
+import { hostLayout, hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import { parseDrive, smartctlQuestion } from '../../../../cluster-node/formats/smartctl.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { type Disk, diskFunction, parseDisk } from '../../hosts/disk.ts';
 import { shellQuote } from '../../ssh/basics/shell-command.ts';
+import { type Confinement, confinementLines, confinementSchema } from './confinement.ts';
 import { type Firewalld, firewalldLines, parseFirewalld } from './firewalld.ts';
 import { type InputRules, judgeInput } from './input-rules.ts';
 
@@ -47,6 +49,7 @@ device=$(readlink -f "/sys/dev/block/$((number >> 8 & 4095)):$((number & 255 | n
 say disk "\${device##*/}"
 say rotational "$([ -z "$device" ] || cat "$device/queue/rotational" 2>/dev/null)"
 say model "$([ -z "$device" ] || cat "$device/device/model" 2>/dev/null)"
+say homeNodes "$(ls "$HOME/${hostLayout.nodes}" 2>/dev/null)"
 
 ${isKnownMachine ? 'exit 0' : ''}
 active() { for unit in "$@"; do systemctl is-active --quiet "$unit" 2>/dev/null && { echo "$unit"; return; }; done; }
@@ -67,6 +70,8 @@ case "$firewall" in
     ! command -v "\${list%% *}" >/dev/null || { root $list && echo '# read'; }
   done 2>/dev/null | head -c 1000000 | sed 's/^/rule=/'; fi ;;
 esac
+${confinementLines}
+say systemNodes "$(ls ${hostPlace('system').nodesDir} 2>/dev/null || root ls ${hostPlace('system').nodesDir} 2>/dev/null)"
 say virtual "$(systemd-detect-virt 2>/dev/null)"
 
 total() { cat "$@" 2>/dev/null | awk '{sum += $1; seen = 1} END {if (seen) print sum}'; }
@@ -86,7 +91,9 @@ exit 0
 }
 
 const text = z.string().default('');
-const rawSchema = z.object({
+const rawSchema = confinementSchema.extend({
+  homeNodes: text,
+  systemNodes: text,
   rights: z.enum(['root', 'sudo', 'password', 'none']),
   memoryAvailableKib: text,
   swapKib: text,
@@ -145,6 +152,9 @@ export interface HostProbe {
     readonly input: InputRules | null;
   };
   readonly virtual: string | null;
+  readonly confinement: Confinement;
+  /** The nodes that have a folder here, in either place. */
+  readonly nodeIds: readonly string[];
   readonly memoryErrors: { readonly corrected: number; readonly uncorrected: number } | null;
   /** Drives that hold the data and report their state. */
   readonly drives: readonly Drive[];
@@ -192,6 +202,8 @@ export function parseProbe(stdout: string, host: string): HostProbe {
       input: judgeInput(rulesOf(stdout)),
     },
     virtual: ['', 'none'].includes(raw.virtual) ? null : raw.virtual,
+    confinement: confinementSchema.parse(raw),
+    nodeIds: `${raw.homeNodes} ${raw.systemNodes}`.match(/n-[a-z0-9]{8}/g) ?? [],
     memoryErrors: memoryErrorsOf(raw),
     drives: drivesIn(raw.smart),
   };

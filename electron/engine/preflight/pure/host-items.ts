@@ -14,6 +14,7 @@ import { remediesOf } from '../../status/advice.ts';
 import type { DiskSync } from '../probes/disk-sync.ts';
 import type { HostProbe } from '../probes/probe.ts';
 import { type ClockReading, clockItems } from './clock-items.ts';
+import { confinementItems } from './confinement-items.ts';
 import { type DiskLimits, diskItems } from './disk-items.ts';
 import { letLinger, newMachineId } from './fixes.ts';
 import { systemItems } from './system-items.ts';
@@ -29,6 +30,8 @@ export interface CheckInput {
   readonly limits: DiskLimits;
   /** The other hosts of the fleet, with their last known facts. */
   readonly others: readonly PlannedHost[];
+  /** The fleet's members that have a folder on this host. `hostId` is where they belong. */
+  readonly members: readonly Readonly<Record<'nodeId' | 'hostId' | 'name' | 'cluster', string>>[];
 }
 
 /** Results for a host that cannot be reached. */
@@ -69,6 +72,8 @@ export function checkItems(input: CheckInput): CheckItem[] {
     ...addressFindings(node, gathered),
     ...diskItems(probe, input.sync, input.limits),
     identityItem(input),
+    ...copyItems(input),
+    ...confinementItems(probe.confinement),
     ...systemItems(gathered.facts, probe, { address, clientAddress, ports: [host.peerPort, host.clientPort] }),
     lifetimeItem(input),
     ...clockItems(input.clock, probe),
@@ -78,6 +83,21 @@ export function checkItems(input: CheckInput): CheckItem[] {
 function lifetimeItem({ host, gathered, probe }: CheckInput): CheckItem {
   const item = lifetimeFinding(gathered, host.view.origin);
   return item.verdict === 'pass' || probe.rights === 'none' ? item : { ...item, fix: letLinger(gathered.facts.user) };
+}
+
+/** Two logins on one machine see the same nodes of the system place. */
+function copyItems({ host, others, members }: CheckInput): CheckItem[] {
+  const copies = members.flatMap(({ nodeId, hostId, name, cluster }) => {
+    const owner = others.find(({ view }) => view.hostId === hostId);
+    if (owner === undefined || (host.place?.bootId != null && owner.place?.bootId === host.place.bootId)) return [];
+    const isSameServer = owner.view.address === host.view.address && owner.view.port === host.view.port;
+    return isSameServer ? [] : `${name} of ${cluster} (${nodeId}), which belongs on ${owner.view.name}`;
+  });
+  if (copies.length === 0) return [];
+  const found = `it has the keys and data of ${copies.join(', and of ')}: it is a clone, or they share a home`;
+  const nextStep =
+    'On a clone, never run that node: disable its units and delete its folders, or install the machine anew. In a shared home, delete nothing and use the system place.';
+  return [fail('copied nodes', found, nextStep)];
 }
 
 function identityItem({ host, others }: CheckInput): CheckItem {

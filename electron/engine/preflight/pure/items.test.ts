@@ -3,6 +3,7 @@ import { parseDrive } from '../../../../cluster-node/formats/smartctl.ts';
 import type { HostFacts } from '../../../contract/model.ts';
 import type { HostProbe } from '../probes/probe.ts';
 import { clockItems, medianOffset } from './clock-items.ts';
+import { confinementItems } from './confinement-items.ts';
 import { diskItems, syncLimitsMs } from './disk-items.ts';
 import { linkItem } from './link-items.ts';
 import { systemItems } from './system-items.ts';
@@ -31,6 +32,8 @@ const good: HostProbe = {
   clock: { service: 'chrony', isSynchronised: true, installed: 'chrony' },
   firewall: { service: null, ports: null, zones: null, input: 'open' },
   virtual: null,
+  confinement: {},
+  nodeIds: [],
   memoryErrors: { corrected: 0, uncorrected: 0 },
   drives: [drive({ smart_status: { passed: true } })],
 };
@@ -57,6 +60,27 @@ const system = (probe: Partial<HostProbe>) =>
   systemItems(facts, { ...good, ...probe }, { address: '192.0.2.1', ports: [2380, 2379] });
 const verdictsOf = (items: readonly { check: string; verdict: string }[]) =>
   Object.fromEntries(items.filter((item) => item.verdict !== 'pass').map((item) => [item.check, item.verdict]));
+
+it('names SELinux and fapolicyd only where they are in the way', () => {
+  const rhel = { selinux: 'enforcing', selinuxLogin: 'unconfined_t', selinuxLabel: '' } as const;
+  expect(confinementItems({})).toEqual([]);
+  expect(verdictsOf(confinementItems({ ...rhel, fapolicyd: 'allows' }))).toEqual({});
+  const strict = confinementItems({
+    ...rhel,
+    selinuxBoolean: 'deny_execmem',
+    selinuxLogin: 'staff_t',
+    selinuxLabel: 'unlabeled_t',
+    fapolicyd: 'oneFile',
+  });
+  expect(verdictsOf(strict)).toEqual({
+    SELinux: 'fail',
+    'SELinux labels': 'warn',
+    'SELinux login': 'warn',
+    fapolicyd: 'fail',
+  });
+  // A file in rules.d beside the one file would keep fapolicyd from starting.
+  expect(strict.flatMap(({ fix }) => fix?.commands ?? [])).toEqual(['setsebool -P deny_execmem off']);
+});
 
 describe('judging a disk', () => {
   it('passes a good one', () => expect(verdictsOf(disk({}))).toEqual({}));
