@@ -125,6 +125,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   const port = hostPort(hosts, sshTransport(hosts, privileges));
   const agents = new Agents({
     open: (target, signal) => privileges.channel(target.hostId, target, signal),
+    hostOf: (nodeId) => store.getMember(nodeId)?.hostId,
     log,
     clock,
   });

@@ -48,6 +48,8 @@ export interface LinkOptions {
 const HELLO_TIMEOUT_MS = 15_000;
 /** The agent sends a sample every second. After this long without data, it counts as lost. */
 const SILENCE_MS = 6000;
+/** A host may be silent for as long as it took to start the agent, up to this. A new start would only slow it further. */
+const LONGEST_SILENCE_MS = 60_000;
 const MAX_UNSENT_BYTES = 1 << 20;
 const MAX_STDERR_BYTES = 4096;
 
@@ -65,7 +67,7 @@ export const changingCalls: ReadonlySet<AgentCall> = new Set<AgentCall>([
 ]);
 
 /** These take as long as the host is slow. The agent ends them itself if its disk hangs. */
-const longReads: ReadonlySet<AgentCall> = new Set<AgentCall>(['recording', 'logPage', 'logTail']);
+const longReads: ReadonlySet<AgentCall> = new Set<AgentCall>(['recording', 'logPage', 'logTail', 'busiest']);
 
 interface Pending {
   readonly patience: Patience;
@@ -84,6 +86,7 @@ export class AgentLink {
   readonly #pending = new Map<number, Pending>();
   readonly #greeting = Promise.withResolvers<Hello>();
   readonly #ending = Promise.withResolvers<AgentError>();
+  readonly #openedAtMs = performance.now();
   #over = false;
   #greeted = false;
   #hasSampled = false;
@@ -142,11 +145,13 @@ export class AgentLink {
   }
 
   #watch(): void {
-    const onSilent = () => this.#end('silent', `nothing was heard for ${formatDuration(SILENCE_MS)}`);
+    const startMs = Math.round(performance.now() - this.#openedAtMs);
+    const silenceMs = Math.min(Math.max(SILENCE_MS, startMs), LONGEST_SILENCE_MS);
+    const onSilent = () => this.#end('silent', `nothing was heard for ${formatDuration(silenceMs)}`);
     // The first sample costs many times as much as a later one.
     const measure = async () => (this.#hasSampled ? null : ((await this.#options.channel.measureCpu?.()) ?? null));
     this.#watchdog.stop();
-    this.#watchdog = new Patience(SILENCE_MS, onSilent, { measure });
+    this.#watchdog = new Patience(silenceMs, onSilent, { measure });
   }
 
   #dispatch(message: AgentMessage): void {
@@ -155,6 +160,7 @@ export class AgentLink {
       case 'hello':
         return this.#end('badAnswer', 'the agent greeted twice');
       case 'sample':
+        if (!this.#hasSampled) this.#watch();
         this.#hasSampled = true;
         this.#waitsForSlowWork = message.waitsForSlowWork ?? false;
         return this.#options.onSample(message);

@@ -100,6 +100,7 @@ function fleet(script: (FakeAgent | Error)[], clock = () => 1_000_000) {
     },
     log: pino({ level: 'warn' }, { write: (line) => warnings.push(line) }),
     clock,
+    hostOf: (id) => (id === 'n-cloned00' ? 'h-original' : undefined),
     delay: async (milliseconds) => void waits.push(milliseconds),
   });
   agents.listen({
@@ -120,6 +121,19 @@ function fleet(script: (FakeAgent | Error)[], clock = () => 1_000_000) {
 describe('a session with an agent', () => {
   let open: Agents | null = null;
   afterEach(() => open?.close());
+
+  it('drops what a cloned host says of a node that belongs elsewhere', async () => {
+    const fake = new FakeAgent();
+    const { agents, samples, until } = fleet([fake]);
+    open = agents;
+    const nodes = ['n-cloned00', nodeId].map((id) => ({
+      service: { nodeId: id, state: 'failed', pid: null, restarts: 0, reason: null },
+      node: null,
+    }));
+    fake.say(hello, { kind: 'sample', sample: { ...sample(1_005_000).sample, nodes } });
+    await until(() => samples.length === 1);
+    expect(samples[0]?.sample.nodes).toMatchObject([{ service: { nodeId } }]);
+  });
 
   it('greets, calls, and takes in what is pushed, dated on the engine’s clock', async () => {
     const fake = new FakeAgent();

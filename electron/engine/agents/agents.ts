@@ -43,7 +43,10 @@ function systemCommand({ runtimeVersion, releaseVersion }: AgentVersions): Shell
   return sh`cd / && exec ${place.runtime(runtimeVersion)} ${place.release(releaseVersion)} agent --place system`;
 }
 
-export type AgentsOptions = Omit<SessionOptions, 'target' | 'listener'>;
+export interface AgentsOptions extends Omit<SessionOptions, 'target' | 'listener'> {
+  /** The host that a known node belongs to. What a clone of that host says of the node is dropped. */
+  readonly hostOf?: (nodeId: string) => string | undefined;
+}
 
 export class Agents {
   readonly #options: AgentsOptions;
@@ -53,9 +56,15 @@ export class Agents {
 
   constructor(options: AgentsOptions) {
     this.#options = options;
+    const isAtHome = (nodeId: string, hostId: string) => (options.hostOf?.(nodeId) ?? hostId) === hostId;
     this.#fanOut = {
-      onSample: (received) => this.#tell((listener) => listener.onSample(received)),
-      onNodeEvents: (received) => this.#tell((listener) => listener.onNodeEvents(received)),
+      onSample: (received) => {
+        const nodes = received.sample.nodes.filter(({ service }) => isAtHome(service.nodeId, received.hostId));
+        this.#tell((listener) => listener.onSample({ ...received, sample: { ...received.sample, nodes } }));
+      },
+      onNodeEvents: (received) => {
+        if (isAtHome(received.nodeId, received.hostId)) this.#tell((listener) => listener.onNodeEvents(received));
+      },
       onState: (hostId, state) => this.#tell((listener) => listener.onState(hostId, state)),
     };
   }
