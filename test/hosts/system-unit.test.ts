@@ -192,6 +192,20 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
     await host.root(`rm -r ${dropIn} && systemctl daemon-reload`);
   });
 
+  it('keeps a node alive although each message of an old systemd-notify is lost', async () => {
+    const dropIn = `/run/systemd/system/${unit.name}.d`;
+    await host.root(`mkdir -p ${dropIn} && printf '[Service]\\nWatchdogSec=4\\n' > ${dropIn}/soon.conf
+      ln -s /bin/true /usr/local/bin/systemd-notify && systemctl daemon-reload && systemctl restart ${unit.name}`);
+    const [pid, beats] = [await ofUnit('MainPID'), Number(await ofUnit('WatchdogTimestampMonotonic'))];
+    await until(
+      'signs of life',
+      async () => Number(await ofUnit('WatchdogTimestampMonotonic')) > beats + 5e6,
+      PATIENCE_MS,
+    );
+    expect([await ofUnit('MainPID'), await ofUnit('ActiveState')]).toEqual([pid, 'active']);
+    await host.root(`rm -r ${dropIn} /usr/local/bin/systemd-notify && systemctl daemon-reload`);
+  });
+
   it('leaves a node down that says that starting it again cannot help, and says why', async () => {
     await host.root(`cp -p ${config} /root/good && sed -i 's/"formatVersion":1/"formatVersion":2/' ${config}`);
     // The agent reads the configuration too: what it says then is its own reason.

@@ -4,7 +4,17 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 
-const PASS_ON = `while IFS='\t' read -r first second; do systemd-notify "$first" \${second:+"$second"}; done`;
+/**
+ * systemd drops a message whose sender has ended, and before 246, which brought --no-block, systemd-notify does not wait.
+ * There logger(1) sends a copy and stays. The line breaks in its tag set the assignments apart from syslog's header.
+ */
+const PASS_ON = `case $(systemd-notify --help) in *--no-block*) is_old= ;; *) is_old=yes ;; esac
+while IFS='\t' read -r first second; do
+  systemd-notify "$first" \${second:+"$second"}
+  case $is_old$first in yesWATCHDOG=* | yesREADY=* | yesEXTEND*)
+    { echo; sleep 8; } | logger --udp --socket "$NOTIFY_SOCKET" --tag "\n$first\nX_SYNOD=" & ;;
+  esac
+done`;
 /**
  * Limit on the bytes queued for a hanging service manager. Dropping the rest is fine, because later messages repeat it.
  */
