@@ -74,6 +74,10 @@ function parse<T>(schema: z.ZodType<T>, value: unknown, what: string): T {
   throw failCall('badRequest', `${what} are not as agreed: ${faults.join('; ')}`);
 }
 
+const measurePrograms = singleFlight(() =>
+  Promise.all((['cpu', 'memory', 'disk'] as const).map((resource) => busiestPrograms(resource))),
+);
+
 function agentActions(place: HostPlace): Actions {
   // Changes to one node are carried out in the order of their requests.
   const perNode = new KeyedQueue();
@@ -88,12 +92,7 @@ function agentActions(place: HostPlace): Actions {
     });
   return {
     clock: async () => ({ unixMs: Date.now() }),
-    busiest: singleFlight(async () => {
-      const lists = await Promise.all(
-        (['cpu', 'memory', 'disk'] as const).map((resource) => busiestPrograms(resource)),
-      );
-      return { programs: lists.flat() };
-    }),
+    busiest: async () => ({ programs: (await onDisk(measurePrograms(), 'reading the processes')).flat() }),
     nodes: async () => {
       const found = await onDisk(listNodeFolders(place), 'listing the nodes');
       return { nodes: await onDisk(Promise.all(found.map(stateOfFound)), 'looking at the nodes') };

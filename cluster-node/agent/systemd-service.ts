@@ -11,6 +11,7 @@ import { lineInWords } from '../supervisor/node-log.ts';
 import { identify, isAlive, type ProcessIdentity, signalProcess } from '../supervisor/process-identity.ts';
 import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
 import { lookAtAdmin, STILL_READING, unknownState } from './answering.ts';
+import { singleFlight, within } from './bounded.ts';
 import { pageOfJournal, tailJournal } from './journal-pages.ts';
 import { limitMs } from './limits.ts';
 import type { UnitFolder } from './node-folders.ts';
@@ -20,7 +21,7 @@ import { runSystemctl } from './systemctl.ts';
 import { parseUnitStatus, SHOWN_PROPERTIES, serviceStateOf, type UnitStatus } from './unit-status.ts';
 import type { LogEntry } from '../contract/log-page.ts';
 import { lastExitIn } from './logged-exits.ts';
-import { failureInWords } from '../recorder/last-run.ts';
+import { failureInWords, readLastRun } from '../recorder/last-run.ts';
 import { NEXT_TRY_MS } from '../supervisor/restart-policy.ts';
 
 /** A node counts as failing once systemd has restarted it this many times since the start request. */
@@ -112,11 +113,28 @@ async function tailOf({ unit }: UnitFolder, { state, invocation }: UnitStatus): 
 async function whyDown(folder: UnitFolder, status: UnitStatus): Promise<Partial<ServiceState>> {
   const entries = await tailOf(folder, status);
   const exit = lastExitIn(entries);
+  const forMemory = status.exitReason === 'signal' ? await endForMemory(folder) : null;
   return {
-    reason: [status.reason, ...entries.slice(-REASON_LINES).map(({ line }) => lineInWords(line))].join('\n'),
+    ...forMemory,
+    reason: [(forMemory ?? status).reason, ...entries.slice(-REASON_LINES).map(({ line }) => lineInWords(line))].join(
+      '\n',
+    ),
     systemError: exit?.exitReason === status.exitReason ? exit?.systemError : undefined,
   };
 }
+
+/** systemd tells a kill for memory from any other only with control groups of version 2, which RHEL 8 does not use. */
+async function endForMemory({ dataDir }: UnitFolder): Promise<Pick<ServiceState, 'reason' | 'exitReason'> | null> {
+  const end = await within(lastRunIn(dataDir), limitMs.diskInSample, null);
+  return end?.dataDir === dataDir && end.way === 'outOfMemory'
+    ? { reason: `the node ${end.text}`, exitReason: end.way }
+    : null;
+}
+
+const lastRunIn = singleFlight(async (dataDir: string) => ({
+  dataDir,
+  ...(await readLastRun(dataDir).catch(() => null)),
+}));
 
 /** For an agent that has not seen the unit between two tries. Empty: no run has just failed. */
 async function whyTriedAgain(folder: UnitFolder, status: UnitStatus): Promise<Partial<ServiceState>> {

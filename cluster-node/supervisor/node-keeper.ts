@@ -8,6 +8,7 @@ import { closeSync } from 'node:fs';
 import { join } from 'node:path';
 import { exitReasonOf } from '../contract/exit-codes.ts';
 import { nodeLayout } from '../contract/host-layout.ts';
+import { oomKillsNow } from '../recorder/host-figures.ts';
 import type { SupervisorStatus } from './control.ts';
 import { readDowntimeSync } from './downtime-note.ts';
 import { launchRelease, nodeArguments, readLaunch } from './launch.ts';
@@ -28,6 +29,8 @@ import { readFatalLine } from './fatal-line.ts';
 
 /** Polling interval for an adopted node, which is not a child of this process. */
 const ADOPTED_POLL_MS = 100;
+/** The kernel counts its kills for the whole host, so only one within this time is taken to be the node's. */
+const OOM_LOOK_MS = 60_000;
 const REASON_LINES = 5;
 /** Temporary reasons why a process could not be started: out of memory, processes or file descriptors. */
 const passingCodes: ReadonlySet<unknown> = new Set(['EAGAIN', 'ENOMEM', 'EMFILE', 'ENFILE']);
@@ -168,11 +171,18 @@ export class NodeKeeper {
   }
 
   #begin(identity: ProcessIdentity, ended: Promise<void>, exit: () => Pick<NodeExit, 'code' | 'signal'>): void {
+    // The kernel counts before the process ends, so the reading before the last one is compared.
+    let oomKills = [oomKillsNow(), oomKillsNow()];
+    const looking = setInterval(() => (oomKills = [...oomKills.slice(1), oomKillsNow()]), OOM_LOOK_MS / 2).unref();
     const life: Life = {
       identity,
       startedAtMs: performance.now(),
       logOffset: logSize(this.#logPath),
-      ended: ended.then(() => this.#end(life, exit())),
+      ended: ended.then(() => {
+        clearInterval(looking);
+        const isKilled = exit().signal === 'SIGKILL' && !life.endRequested;
+        this.#end(life, { ...exit(), isOutOfMemory: isKilled && (oomKillsNow() ?? 0) > (oomKills[0] ?? Infinity) });
+      }),
       endRequested: false,
     };
     this.#life = life;
@@ -187,7 +197,7 @@ export class NodeKeeper {
     }
   }
 
-  #end(life: Life, exit: Pick<NodeExit, 'code' | 'signal'>): void {
+  #end(life: Life, exit: Pick<NodeExit, 'code' | 'signal' | 'isOutOfMemory'>): void {
     this.#life = null;
     removeRecord(this.#options.nodeDir, 'node');
     if (this.#state === 'stopping') {
@@ -203,7 +213,7 @@ export class NodeKeeper {
       onRequest: life.endRequested || fault?.node.pid === life.identity.pid,
     });
     this.#exit = {
-      exitReason: exitReasonOf(exit),
+      exitReason: exit.isOutOfMemory ? 'outOfMemory' : exitReasonOf(exit),
       systemError: lastLines.map(readFatalLine).findLast(Boolean)?.systemError,
     };
     this.#carryOut(decision, lastLines.map(lineInWords));

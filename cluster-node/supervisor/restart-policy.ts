@@ -29,6 +29,8 @@ export const defaultRestartPolicy: RestartPolicy = {
 export interface NodeExit {
   readonly code: number | null;
   readonly signal: string | null;
+  /** The kernel has counted a kill for lack of memory at that moment. */
+  readonly isOutOfMemory?: boolean;
   readonly livedMs: number;
   /** The operator asked for this exit: it says nothing about the node's health. */
   readonly onRequest: boolean;
@@ -65,7 +67,8 @@ export function restartAfterFastExit(policy: RestartPolicy, inARow: number, why:
   return { kind: 'restart', afterMs, fastExits: inARow, isFailing, why: isFailing ? why + failing : why };
 }
 
-export function describeExit(exit: Pick<NodeExit, 'code' | 'signal'>): string {
+export function describeExit(exit: Pick<NodeExit, 'code' | 'signal' | 'isOutOfMemory'>): string {
+  if (exit.isOutOfMemory) return 'the kernel killed the node for lack of memory';
   if (exit.signal !== null) return `the node was ended by ${exit.signal}`;
   if (exit.code === null) return 'the node ended in an unknown way';
   // The exit code's name says what is wrong even if a full disk lost the log.

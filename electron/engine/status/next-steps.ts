@@ -76,6 +76,11 @@ const afterExit: Readonly<Partial<Record<ExitReason, (names: Refusing, status: C
     }),
   badConfig: writeFiles,
   keyUnreadable: writeFiles,
+  outOfMemory: (names) =>
+    advice(`See what holds the memory of ${names.host}, and free or add some; ${names.node} comes back by itself.`, {
+      kind: 'showHost',
+      ...names,
+    }),
   diskFull: freeSpace,
   outOfDescriptors: raiseLimit,
   portUnavailable: ({ cluster, node, host }) =>
