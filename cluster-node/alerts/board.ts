@@ -5,6 +5,7 @@ import { conditionNames, conditions } from '../judgement/judge.ts';
 import { LONGEST_LOOK_MS, type Recurrence, Recurrences, ripeAfterMs } from '../judgement/recurrence.ts';
 import { type Alert, byUrgency, conditionOf, isSilenced, merged, owed, toldTo } from './alert.ts';
 import type { Findings, PlacedTrouble } from './findings.ts';
+import { PrevailingOutage } from './prevailing-outage.ts';
 import { LONGEST_TEXT } from './report.ts';
 
 /** `nowMs` is monotonic, and leaves out time in which the node stood still. */
@@ -36,6 +37,7 @@ export class Board {
   /** Problems without an open alert. `lead`: the looks that found it, minus those that did not. */
   readonly #suspected = new Map<string, { readonly since: Moment; lead: number }>();
   readonly #recurrences = new Recurrences<PlacedTrouble>();
+  readonly #outage = new PrevailingOutage();
   #seen: ReadonlySet<string> = new Set();
 
   /** `kept`: from an earlier run. Those that are open count as seen until the first look. */
@@ -62,7 +64,7 @@ export class Board {
   }
 
   take(look: BoardLook): void {
-    const found = new Map(look.findings.found.map((trouble) => [this.#keyOf(trouble), trouble]));
+    const found = new Map(this.#outage.take(look.findings.found).map((trouble) => [this.#keyOf(trouble), trouble]));
     const present = new Set(look.findings.found.map(suspectOf));
     for (const [key, suspicion] of this.#suspected)
       if (!present.has(key) && --suspicion.lead < 0) this.#suspected.delete(key);
@@ -117,8 +119,11 @@ export class Board {
     if (known?.endedAtUnixMs === null && known.recurredAtUnixMs === undefined) {
       // An outage that ends with an election is remembered for its lost quorum.
       const wasWorse =
+        (!isOutage(trouble) || trouble.condition === 'noLeader') &&
         conditionNames.indexOf(known.finding ?? known.condition) < conditionNames.indexOf(trouble.condition);
-      this.#sight(wasWorse || key !== ownKeyOf(trouble) ? known : { ...known, ...wordsOf(trouble) }, look);
+      // Receivers know it by the kind of its condition, so that stays.
+      const kept = key === ownKeyOf(trouble) ? {} : { condition: known.condition };
+      this.#sight(wasWorse ? known : { ...known, ...wordsOf(trouble), ...kept }, look);
       this.#suspected.delete(suspectOf(trouble));
       this.#recurrences.forget(trouble);
       return;

@@ -8,7 +8,7 @@ import { OutboundError, outboundErrorOf } from '../net/outbound-error.ts';
 import { type OutboundRequest, outboundRequest } from '../net/outbound-http.ts';
 import { takesProxy } from '../net/proxy-exceptions.ts';
 import { type MaySend, type SendFailure, undelivered } from './courier.ts';
-import { alertmanagerBody, type Item, messageIdOf, type Sender, subjectOf, textOf } from './message.ts';
+import { alertmanagerBody, fingerprintOf, type Item, messageIdOf, type Sender, subjectOf, textOf } from './message.ts';
 import { webhookForms } from './webhook-forms.ts';
 
 export interface Delivery {
@@ -39,7 +39,12 @@ export async function deliver(
   try {
     if (receiver.kind !== 'mail') return await call(receiver, delivery, signal);
     const { sendMail } = await import('./mail.ts');
-    const mail = { id: messageIdOf(items, receiver.name), subject: subjectOf(items), text: textOf(items, sender) };
+    const mail = {
+      id: messageIdOf(items, receiver.name),
+      thread: items[0] && fingerprintOf(items[0]),
+      subject: subjectOf(items),
+      text: textOf(items, sender),
+    };
     return await sendMail(receiver, { ...mail, password: secret, onConnected: checkOnConnection(delivery) }, signal);
   } catch (error) {
     if (signal.aborted) return undelivered('silent', `no answer within ${formatDuration(withinMs)}`);

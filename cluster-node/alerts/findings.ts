@@ -44,7 +44,7 @@ const UNPROVEN_MS = 1500;
 
 export function findingsOf(known: Knowledge): Findings {
   const { members, reports } = known;
-  const verdict = judge(evidenceOf(known));
+  const verdict = judge(reportedEvidence(known));
   const { hasQuorum } = verdict.situation.quorum;
   const isStalled = verdict.findings[0]?.condition === 'notCommitting';
   // Nodes that are missing belong to the outage, and what this node cannot see is nobody's trouble.
@@ -67,7 +67,7 @@ export function findingsOf(known: Knowledge): Findings {
   };
 }
 
-function evidenceOf({ cluster, self, members, reports, hasStoodStill, atUnixMs }: Knowledge): Evidence {
+export function reportedEvidence({ cluster, self, members, reports, hasStoodStill, atUnixMs }: Knowledge): Evidence {
   const voters = members.filter(({ role }) => role === 'voter').map(({ memberSlot }) => memberSlot);
   const all = [...reports.values()];
   const nodes = members.map(({ memberSlot, nodeId, name }): NodeEvidence => {
@@ -102,6 +102,7 @@ function evidenceOf({ cluster, self, members, reports, hasStoodStill, atUnixMs }
       absence: null,
       isDiskHanging: votes && vitals.writePendingMs >= DISK_HANGS_AFTER_MS,
       slowSyncMs: vitals.slowSyncMs,
+      isHostBusy: vitals.isHostBusy,
       hasStoodStill: hasStoodStill && memberSlot === self,
     };
   });
@@ -111,26 +112,58 @@ function evidenceOf({ cluster, self, members, reports, hasStoodStill, atUnixMs }
     voters,
     nodes,
     certificatesExpireAtUnixMs: Math.min(...all.map((one) => one.certificatesExpireAtUnixMs ?? Infinity)),
+    faults: members.filter(({ memberSlot }) => reports.get(memberSlot)?.holdsFault).map(({ name }) => `at ${name}`),
     backupTrouble: backupTroubleIn(all.flatMap(({ backups }) => backups ?? [])),
   };
 }
 
-function placed(trouble: Trouble, verdict: Verdict, { members, self }: Knowledge): PlacedTrouble {
+function placed(trouble: Trouble, verdict: Verdict, known: Knowledge): PlacedTrouble {
+  const { members, self } = known;
   const about = members.find(({ nodeId }) => nodeId === trouble.hostId);
   if (about) return { ...trouble, nodeIds: [about.nodeId], where: placeOf(about) };
+  const alone = trouble.condition === 'noQuorum' && asAlone(verdict, known);
+  if (alone) return { ...trouble, ...alone };
   const { quorum, nodes } = verdict.situation;
   const present = quorum.leader
     ? [...quorum.working, ...quorum.vouchedFor]
     : [self, ...(nodes.find(({ memberSlot }) => memberSlot === self)?.report?.hears ?? [])];
   const missing = members.filter(({ role, memberSlot }) => role === 'voter' && !present.includes(memberSlot));
   const namesMissing = missing.length > 0 && (trouble.kind === 'noMargin' || trouble.condition === 'noQuorum');
-  const cause = isOutage(trouble) ? causeOf(verdict) : null;
   return {
     ...trouble,
-    ...(cause !== null && { text: `${trouble.text} Main cause: ${cause}.`, cause: mainCauseOf(verdict)?.condition }),
+    ...((isOutage(trouble) || trouble.kind === 'clientsImpaired') && explained(trouble, verdict)),
     nodeIds: trouble.kind === 'noMargin' ? missing.map(({ nodeId }) => nodeId) : [],
     where: namesMissing ? `${listed(missing.map(placeOf))}, as seen from ${nameIn({ nodes })(self)}` : '',
   };
+}
+
+/** A node that hears nobody cannot tell whose fault that is, so it blames nobody. */
+function asAlone(verdict: Verdict, { members, self, reports }: Knowledge) {
+  const own = members.find(({ memberSlot }) => memberSlot === self);
+  const isAlone = reports.size === 1 && reports.get(self)?.hears.length === 0;
+  if (!own || !isAlone || mainCauseOf(verdict)?.condition !== 'nodeSilent') return null;
+  const text = `${own.name} hears no other node, and accepts no writes. It cannot tell whether they are down or the network fails.`;
+  return {
+    text: [text, ...circumstancesIn(verdict)].join(' '),
+    cause: 'nodeIsolated',
+    nodeIds: [],
+    where: placeOf(own),
+  } as const;
+}
+
+function explained({ text }: Trouble, verdict: Verdict): Pick<PlacedTrouble, 'text' | 'cause'> {
+  const cause = causeOf(verdict);
+  const sentences = [text, ...(cause === null ? [] : [`Main cause: ${cause}.`]), ...circumstancesIn(verdict)];
+  return { text: sentences.join(' '), cause: mainCauseOf(verdict)?.condition };
+}
+
+/** What a console shows beside an outage, and what has no alert of its own. */
+function circumstancesIn({ findings }: Verdict): string[] {
+  const busy = findings.flatMap(({ condition, node }) => (condition === 'hostBusy' && node ? node.name : []));
+  return [
+    ...findings.filter(({ condition }) => condition === 'faultInjected').map(({ text }) => text[0]),
+    ...(busy.length > 0 ? [`CPU is short at ${listed(busy)}.`] : []),
+  ];
 }
 
 function placeOf({ name, address }: NamedMember): string {

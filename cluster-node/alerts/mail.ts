@@ -12,6 +12,8 @@ import { fullHostName, greetingName } from './greeting-name.ts';
 interface Mail {
   readonly id: string;
   readonly password: string | undefined;
+  /** Mails about one problem share it, so mailboxes and ticket systems keep them together. */
+  readonly thread?: string | undefined;
   readonly subject: string;
   readonly text: string;
   /** What it throws ends the attempt before anything is sent. */
@@ -130,7 +132,7 @@ export function headerText(text: string): string {
   return words.join('\r\n ');
 }
 
-function composed({ from, to }: MailReceiver, { id, subject, text }: Mail): string {
+function composed({ from, to }: MailReceiver, { id, thread, subject, text }: Mail): string {
   const body = Buffer.from(`${text}\n`.replaceAll('\n', '\r\n')).toString('base64');
   return [
     `From: Synod <${from}>`,
@@ -138,6 +140,7 @@ function composed({ from, to }: MailReceiver, { id, subject, text }: Mail): stri
     `Subject: ${headerText(subject.slice(0, 900))}`,
     `Date: ${new Date().toUTCString().replace('GMT', '+0000')}`,
     `Message-ID: <${id}@${from.split('@').at(-1)}>`,
+    ...(thread ? ['In-Reply-To', 'References'].map((name) => `${name}: <${thread}@${from.split('@').at(-1)}>`) : []),
     'Auto-Submitted: auto-generated',
     'MIME-Version: 1.0',
     'Content-Type: text/plain; charset=utf-8',

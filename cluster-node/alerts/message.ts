@@ -109,6 +109,12 @@ export function forChat(item: Item): Item {
   return { ...item, summary: inert(item.summary), lines: item.lines.map(inert) };
 }
 
+/** The same from every node, from the beginning to the end, and for each kind of outage, of which nodes may see different ones. */
+export function fingerprintOf({ labels }: Item): string {
+  const identity = labels['severity'] === 'critical' ? { ...labels, alertname: 'SynodWritesStopped' } : labels;
+  return createHash('sha256').update(JSON.stringify(identity)).digest('hex').slice(0, 16);
+}
+
 /** The same from every node and in every attempt, so that a mailbox can drop a copy whose confirmation was lost. */
 export function messageIdOf(items: readonly Item[], receiver: string): string {
   const facts = items.map(({ labels, sinceUnixMs, endedAtUnixMs }) => [labels, sinceUnixMs, endedAtUnixMs]);
@@ -132,7 +138,7 @@ export function webhookBody(items: readonly Item[], sender: Sender, receiver: st
     status: item.isFiring ? 'firing' : 'resolved',
     ...commonOf(item, sender),
     endsAt: item.endedAtUnixMs === null ? NO_TIME : new Date(item.endedAtUnixMs).toISOString(),
-    fingerprint: createHash('sha256').update(JSON.stringify(item.labels)).digest('hex').slice(0, 16),
+    fingerprint: fingerprintOf(item),
   }));
   return {
     version: '4',

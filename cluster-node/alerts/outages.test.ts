@@ -1,6 +1,6 @@
 /** An outage pages once, and nothing else does. */
 import { expect, test } from 'vitest';
-import { itemOf } from './message.ts';
+import { fingerprintOf, itemOf } from './message.ts';
 import { Site } from './site.under-test.ts';
 
 const SENDER = { clusterId: 'c-1', cluster: 'orders', node: 'node-1', consoleUrl: undefined };
@@ -53,7 +53,13 @@ test('an outage that changes its kind, with alarms at all nodes, pages once', as
   }
   site.extras.clear();
   await site.run(30);
-  expect(told(site)).toEqual(['+ orders refuses puts', '- orders refused puts']);
+  expect(told(site)).toEqual(['+ orders refuses puts', '- orders served no clients']);
+  expect(
+    site
+      .told()
+      .join()
+      .match(/\w+ (putsRefused|clientsNotServed)/g),
+  ).toEqual(['beginning putsRefused', 'end putsRefused']);
 });
 
 test('writes that time out on slow disks are paged as that', async () => {
@@ -63,6 +69,37 @@ test('writes that time out on slow disks are paged as that', async () => {
   await site.run(40);
   const lines = site.messages.flatMap(({ notices }) => notices.flatMap((notice) => itemOf(notice, SENDER).lines));
   expect(lines.join()).toMatch(/Main cause: all 3 nodes have a slow disk.*What to do: Find what slows the disk/);
+});
+
+test.each([5, 9, 10, 11, 25])('a lost quorum in second %i does not rename an outage at the quota', async (second) => {
+  const site = await calm();
+  for (const slot of [1, 2, 3]) site.extras.set(slot, { serving: { ...quiet, refusesPuts: true } });
+  await site.run(second);
+  await freeze(site, [2, 3], [2, 30]);
+  expect(told(site)).toEqual(['+ orders refuses puts']);
+  expect(site.alerter(1).status.firing).toMatchObject([{ title: 'orders refuses puts' }]);
+});
+
+test('nodes that hear nobody blame nobody, and their pages have one identity', async () => {
+  const site = await calm();
+  site.cut.add('1-2').add('1-3').add('2-3');
+  await site.run(30);
+  const items = site.messages.flatMap(({ notices }) => notices.map((notice) => itemOf(notice, SENDER)));
+  expect(items.map(({ lines }) => [...new Set(lines.join().match(/node-\d/g))])).toEqual([
+    ['node-1'],
+    ['node-2'],
+    ['node-3'],
+  ]);
+  expect(items[0]?.lines.join()).toMatch(/^node-1 hears no other node.*MTU/);
+  const otherKind = items.map((item) => ({ ...item, labels: { ...item.labels, alertname: 'SynodClientsNotServed' } }));
+  expect(new Set([...items, ...otherKind].map(fingerprintOf)).size).toBe(1);
+});
+
+test('a page names a busy host and an injected fault', async () => {
+  const site = await calm();
+  site.extras.set(1, { serving: { ...quiet, stalledMs: 9000 }, isHostBusy: true }).set(2, { holdsFault: true });
+  await site.run(30);
+  expect(site.messages[0]?.notices[0]?.alert.text).toMatch(/fault is active: at node-2\. CPU is short at node-1\.$/);
 });
 
 test('each of several long outages pages', async () => {

@@ -29,6 +29,8 @@ export type HostFinding = z.infer<typeof hostFindingSchema>;
 export const hostReportSchema = z.object({
   /** One for each subject, the worst first. */
   findings: z.array(hostFindingSchema),
+  /** The node waits for a CPU. */
+  isBusy: z.boolean().optional(),
   smart: z.object({
     /** On the host's clock. null: there was no reading since the node started. */
     readAtUnixMs: z.number().nullable(),

@@ -13,8 +13,11 @@ export type StorageTool = keyof typeof commands;
 
 const cases = Object.entries(commands).map(([tool, command]) => `${tool}) ${command};;`);
 
-/** Answers each line that names a tool. It changes nothing, and no word of a line reaches a command. */
+/**
+ * Answers each line that names a tool. It changes nothing, and no word of a line reaches a command. The tools write to a
+ * pipe, because SELinux may keep them from systemd's socket.
+ */
 export const STORAGE_SHELL = [
   'export LC_ALL=C PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"',
-  `while read -r tool; do case $tool in ${cases.join(' ')} esac </dev/null 2>/dev/null; echo ${END_OF_ANSWER}; done`,
+  `while read -r tool; do case $tool in ${cases.join(' ')} esac </dev/null 2>/dev/null | cat; echo ${END_OF_ANSWER}; done`,
 ].join('; ');

@@ -27,6 +27,7 @@ class Host {
   readonly root = mkdtempSync(join(tmpdir(), 'synod-watch-'));
   readonly events: string[] = [];
   readonly space = { mountPoint: '/data', totalBytes: 100, freeBytes: 50, inodesTotal: 0, inodesFree: 0 };
+  readonly isBusy = false;
   nowMs = 0;
   source: () => Promise<DriveReading> = () => Promise.reject(new Error('no file'));
   watch = this.start();

@@ -20,7 +20,7 @@ import { DriveWatch, type DriveWatchParts } from './drive-watch.ts';
 import { readCounters, readSensors } from './hardware.ts';
 
 export interface HostWatchParts extends DriveWatchParts {
-  readonly recorder: Pick<Recorder, 'event'> & { readonly host: Pick<HostFigures, 'space'> };
+  readonly recorder: Pick<Recorder, 'event'> & { readonly host: Pick<HostFigures, 'space' | 'isBusy'> };
   readonly logger: Pick<Logger, 'info' | 'warn'>;
   readonly devices: DeviceWatchParts;
 }
@@ -64,7 +64,11 @@ export class HostWatch {
   }
 
   get report(): HostReport {
-    return { findings: this.#findings, smart: this.drives.report };
+    return {
+      findings: this.#findings,
+      smart: this.drives.report,
+      ...(this.#parts.recorder.host.isBusy && { isBusy: true }),
+    };
   }
 
   /** Resolves when the readings that it has begun are judged. Never rejects. */

@@ -92,10 +92,35 @@ export function pathsOf(nodes: readonly ServingNode[], fromConsole: readonly Con
   );
 }
 
+type Path = ClientsView['paths'][number];
+
+const timesOut = ({ state }: Path) => state === 'dropped' || state === 'unanswered';
+
+/** It times out at a port that another host reaches. */
+function failsAlone(path: Path, paths: readonly Path[]): boolean {
+  return (
+    timesOut(path) &&
+    paths.some(({ from, to, state, isThroughSsh }) => to === path.to && from !== to && state === 'ok' && !isThroughSsh)
+  );
+}
+
+/** The nodes whose own line is at fault: they time out at an open port, and so do paths between them and a second host. */
+export function poorlyConnected(paths: readonly Path[]): number[] {
+  const suspects = paths.filter((path) => path.from !== CONSOLE_SLOT && failsAlone(path, paths));
+  const isConfirmed = ({ from, to }: Path) =>
+    paths.some((other) =>
+      other.from === from
+        ? other.to !== to && failsAlone(other, paths)
+        : other.to === from && other.from !== to && timesOut(other),
+    );
+  return ascending(suspects.filter(isConfirmed).map(({ from }) => from));
+}
+
 /** Clients that are already connected may go on working, so closed ports alone do not stop a cluster. */
 function brokenPaths(nodes: readonly ServingNode[], paths: ClientsView['paths'], servedMsAgo: number): Judged {
+  const poor = poorlyConnected(paths);
   const ports = nodes.map(({ memberSlot }) => {
-    const inward = paths.filter(({ to }) => to === memberSlot);
+    const inward = paths.filter((path) => path.to === memberSlot && !(poor.includes(path.from) && timesOut(path)));
     const broken = inward.flatMap(({ from, state }) => (isBroken(state) ? { from, state } : []));
     // A call from the node's own host passes no firewall.
     const isOpen = inward.some(

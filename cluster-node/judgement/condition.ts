@@ -6,10 +6,12 @@ import type { Runbook } from '../contract/runbooks.ts';
 import type { Evidence, NodeEvidence } from './evidence.ts';
 import type { Quorum } from './quorum.ts';
 
-/** The evidence, with the two conclusions that most rules need. */
+/** The evidence, with the conclusions that most rules need. */
 export interface Situation extends Evidence {
   readonly quorum: Quorum;
   readonly clients: ClientService;
+  /** Member slots. */
+  readonly poorlyConnected: readonly number[];
 }
 
 export type Tenses = readonly [present: string, past: string];

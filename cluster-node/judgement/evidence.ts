@@ -110,6 +110,17 @@ export interface Evidence {
   readonly phase?: 'installing' | 'halfInstalled' | 'starting' | 'removing' | undefined;
 }
 
+/** How a node and its record tell that the host is busy: by the time that its own thread waits. */
+export function waitsForCpu({
+  cpuWaitMs,
+  spanMs,
+}: {
+  readonly cpuWaitMs: number | null;
+  readonly spanMs: number;
+}): boolean {
+  return (cpuWaitMs ?? 0) >= 0.4 * spanMs;
+}
+
 /** Shorter pauses between a peer's messages are normal. */
 export function silenceLimitMs(electionTimeoutMs: number): number {
   return Math.max(1000, 2 * electionTimeoutMs);

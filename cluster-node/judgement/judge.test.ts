@@ -53,6 +53,8 @@ const lockedOut = (failure: 'expired' | 'revoked') => serving({ lockedOut: [{ cl
 const backup = (condition: 'backupFailed' | 'backupOverdue') => ({
   backupTrouble: { condition, text: 'It fails.', nextStep: 'Mend it.' },
 });
+const probing = (paths: Record<number, 'ok' | 'dropped'>) =>
+  serving({ probes: Object.entries(paths).map(([to, state]) => ({ memberSlot: Number(to), state })) });
 const third = (node: Node) => [{}, {}, node];
 
 /** Every condition needs an example here: the nodes, level and headline, and other evidence. */
@@ -103,6 +105,10 @@ const examples: Record<ConditionName, [Node[], string, Partial<Evidence>?]> = {
   nodeAstray: [third(electing), 'warn Fine, but node-3 does not follow the leader.'],
   nodeStarting: [third('starting'), 'warn Fine, but node-3 is starting.'],
   nodeStalls: [[{ hasStoodStill: true }], 'warn Fine, but node-1 is frozen.'],
+  linePoor: [
+    [probing({ 2: 'ok', 3: 'dropped' }), probing({ 1: 'ok', 3: 'ok' }), probing({ 1: 'ok', 2: 'dropped' })],
+    'warn Some clients cannot connect: node-3 has a network that is full or drops packets.',
+  ],
   portBlocked: [
     third({}),
     'warn Some clients cannot connect: node-2 has a closed client port.',
@@ -165,6 +171,19 @@ it('finds nothing just short of each limit', () => {
   const certificatesExpireAtUnixMs = NOW + RENEW_CERTIFICATES_BEFORE_MS + 1;
   expect(conditionsOf([node, serving({ wroteMsAgo: 5000 })], { certificatesExpireAtUnixMs })).toEqual([]);
   expect(say([{}], { slowCommits: { worstMs: 499, usualMs: 4 } })).toBe('ok Fine.');
+});
+
+it('blames the line of a node that reaches no port, but no line for one closed port or path', () => {
+  const saturated = [
+    probing({ 2: 'ok', 3: 'dropped' }),
+    probing({ 1: 'ok', 3: 'dropped' }),
+    probing({ 1: 'dropped', 2: 'dropped' }),
+  ];
+  expect(conditionsOf(saturated)).toEqual(['linePoor', 'clientsImpaired']);
+  expect(verdictOn(saturated).situation.clients.findings).toMatchObject([{ memberSlots: [3] }]);
+  expect(conditionsOf(saturated.with(2, probing({ 1: 'ok', 2: 'ok' })))).not.toContain('linePoor');
+  const cut = [probing({ 2: 'ok', 3: 'dropped' }), probing({ 1: 'ok', 3: 'ok' }), probing({ 1: 'dropped', 2: 'ok' })];
+  expect(conditionsOf(cut)).not.toContain('linePoor');
 });
 
 it('makes no outage of writes that time out at one node while those of another are unknown', () => {

@@ -2,7 +2,7 @@
  * The one judge: it applies the table of conditions to evidence. Headline, exit code, diagnoses, incidents and alerts
  * are all made from its findings.
  */
-import { clientServiceOf, earlierReport, type ServingNode } from './client-service.ts';
+import { clientServiceOf, earlierReport, pathsOf, poorlyConnected, type ServingNode } from './client-service.ts';
 import { outages, overriding, warnings } from './cluster-conditions.ts';
 import type { Condition, Occurrence, Situation } from './condition.ts';
 import type { Absence, Evidence } from './evidence.ts';
@@ -35,8 +35,10 @@ const WORST_FIRST = ['bad', 'unknown', 'warn'] as const;
 
 export function judge(evidence: Evidence): Verdict {
   const quorum = quorumOf(evidence);
-  const clients = clientServiceOf(servingNodes(evidence, quorum), evidence.consolePaths);
-  const situation = { quorum, clients, ...evidence };
+  const serving = servingNodes(evidence, quorum);
+  const clients = clientServiceOf(serving, evidence.consolePaths);
+  const paths = pathsOf(serving, evidence.consolePaths ?? []);
+  const situation = { quorum, clients, poorlyConnected: poorlyConnected(paths), ...evidence };
   const findings: Finding[] = [];
   for (const condition of conditionNames) {
     const { rule, health } = conditions[condition];

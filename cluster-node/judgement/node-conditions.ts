@@ -148,6 +148,7 @@ export const nodeConditions = {
     }),
     health: 'warn',
     says: ['is cut off from the others', 'was cut off from the others'],
+    alertAdvice: 'See in the status which hosts run. Check the network between those: cables, firewalls and MTU.',
     ifPlanned: 'expected',
   },
   nodeAstray: {
@@ -170,8 +171,21 @@ export const nodeConditions = {
     says: ['is frozen', 'was frozen'],
     advice: ({ hosts }) => `Check the load, the swap and the hypervisor of ${hosts}.`,
   },
+  linePoor: {
+    rule: ofNode(
+      ({ memberSlot }, { poorlyConnected }) =>
+        poorlyConnected.includes(memberSlot) && quoted('Its connections time out at ports that other hosts reach.'),
+    ),
+    health: 'warn',
+    says: ['has a network that is full or drops packets', 'had a network that was full or dropped packets'],
+    advice: ({ hosts }) => `Check the traffic, the network cards and the firewall of ${hosts}.`,
+    remedies: ['showHost', 'unwatchPorts'],
+    diagnosis: ['portBlocked', 'warn'],
+    explains: ['dropped', 'unanswered', 'timedOut', 'stalled', 'handshake'],
+  },
   portBlocked: {
-    rule: ofNode(({ memberSlot }, { clients }) => {
+    rule: ofNode(({ memberSlot }, { clients, poorlyConnected }) => {
+      if (poorlyConnected.includes(memberSlot)) return null;
       const ofClients = clients.findings.find(
         ({ kind, memberSlots }) => (kind === 'dropped' || kind === 'rejected') && memberSlots.includes(memberSlot),
       );

@@ -1,6 +1,7 @@
 /** Records what explains a period but is no figure: the alarms that stand, and who else uses the host. */
 import type { Alarm } from '../contract/alarms.ts';
 import { type Measurement, type Neighbour, neighbourInWords } from '../contract/recording.ts';
+import { waitsForCpu } from '../judgement/evidence.ts';
 import { busiestNeighbours } from './neighbours.ts';
 import type { Recorder } from './recorder.ts';
 
@@ -11,7 +12,7 @@ const LOOK_AGAIN_MS = 30_000;
 const SHORT_FOR_SAMPLES = 2;
 
 const isShortOf: Readonly<Record<Neighbour['resource'], (measured: Measurement) => boolean>> = {
-  cpu: ({ cpuWaitMs, spanMs }) => (cpuWaitMs ?? 0) >= 0.4 * spanMs,
+  cpu: waitsForCpu,
   disk: ({ longestSyncMs, longestPauseMs }) => (longestSyncMs ?? 0) - (longestPauseMs ?? 0) >= 50,
   memory: ({ memoryUsedRatio, isMemoryShort }) => (memoryUsedRatio ?? 0) >= 0.9 || isMemoryShort === 1,
 };

@@ -4,6 +4,7 @@
  */
 import { realpath, statfs } from 'node:fs/promises';
 import { getHeapStatistics } from 'node:v8';
+import { waitsForCpu } from '../judgement/evidence.ts';
 import { countersOfMount, devicesOfMount, mountAt } from '../metrics/mount-devices.ts';
 import * as proc from '../metrics/proc.ts';
 import { cpuRatio, diskRates } from '../metrics/rates.ts';
@@ -16,6 +17,8 @@ const FIND_DEVICES_MS = 60_000;
 export class HostFigures {
   /** Space of the file system with the data. null: not read yet. */
   space: Space | null = null;
+  /** The node has waited for a CPU for much of the last sample. */
+  isBusy = false;
   readonly #dataDir: string;
   #devices: { readonly mount: proc.Mount; readonly names: readonly string[] } | null = null;
   #findDevicesAtMs = 0;
@@ -49,9 +52,11 @@ export class HostFigures {
     const device = diskRates(before.disk, now.disk, spanMs);
     const { totalBytes, availableBytes } = readMemory();
     const heap = getHeapStatistics();
+    const cpuWaitMs = known(Math.round((now.waitNs - before.waitNs) / 1e6));
+    this.isBusy = spanMs > 0 && waitsForCpu({ cpuWaitMs, spanMs });
     return {
       cpuRunMs: known(Math.round((now.runNs - before.runNs) / 1e6)),
-      cpuWaitMs: known(Math.round((now.waitNs - before.waitNs) / 1e6)),
+      cpuWaitMs,
       residentBytes: known(Number(/^VmRSS:\s+(\d+)/m.exec(readProc('self/status'))?.[1]) * 1024),
       heapUsedRatio: heap.used_heap_size / heap.heap_size_limit,
       cpuRatio: cpuRatio(before.cpu, now.cpu),

@@ -2,7 +2,7 @@
  * Finds the programs that use most of the host's CPUs, disks or memory. A node that systemd confines sees no
  * foreign process, but it sees what each unit uses. Only names are read, never command lines, which may hold secrets.
  */
-import { readdir } from 'node:fs/promises';
+import { readdir, readlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Neighbour } from '../contract/recording.ts';
@@ -102,9 +102,15 @@ export async function busiestPrograms(resource: Resource, host = THIS_HOST): Pro
     const unit = /^(?:0:|\d+:name=systemd):.*?\/([^/\n]+\.(?:service|scope))(?:\/|$)/m.exec(
       await kernelText(join(folder, 'cgroup')),
     )?.[1];
-    return { resource, kind, name: await kernelText(join(folder, 'comm')), amount, ...(unit && { unit }) };
+    return { resource, kind, name: await programName(folder), amount, ...(unit && { unit }) };
   });
   return largest(named.filter(({ name }) => name !== ''));
+}
+
+/** Node and some others give their first thread a name that says nothing. */
+async function programName(folder: string): Promise<string> {
+  const name = await kernelText(join(folder, 'comm'));
+  return name === 'MainThread' ? basename(await readlink(join(folder, 'exe')).catch(() => name)) : name;
 }
 
 /** A unit includes its processes, whose names say more. It stands for them if they are hidden, or too short-lived to be seen. */

@@ -62,7 +62,7 @@ async function detailsOf(client: ReadingClient, hostId: string): Promise<Details
   for (const endMs = performance.now() + FIRST_DEVICES_MS; ; await sleep(250)) {
     const health = await client.health.get({ hostId });
     const mayCome = busiest.unknown === null && health.watches?.length && performance.now() < endMs;
-    if (health.devices !== undefined || !mayCome) return { ...health, busiest };
+    if ((health.devices !== undefined && health.sampledAtUnixMs !== null) || !mayCome) return { ...health, busiest };
   }
 }
 

@@ -127,7 +127,7 @@ export class HostHealths {
   }
 
   async busiest(hostId: string): Promise<{ programs: Neighbour[]; unknown: string | null }> {
-    if (this.#findings(hostId, new Map()).sample === null)
+    if (this.#options.agents.stateOf(hostId)?.kind !== 'ready')
       return { programs: [], unknown: 'The host is not reporting.' };
     try {
       return { ...(await this.#options.agents.call(hostId, 'busiest', {})), unknown: null };

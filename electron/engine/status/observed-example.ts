@@ -18,6 +18,7 @@ export interface Change {
   readonly writesPerSecond?: number | null;
   readonly answeredPid?: number;
   readonly isHostBusy?: true;
+  readonly slowSyncMs?: number;
   readonly isDiskHanging?: boolean;
   /** Its peers hear it although it does not report. */
   readonly isHeard?: boolean;
@@ -121,6 +122,7 @@ function observationExample(slot: number, slots: readonly number[], change: Chan
     sample: change.sample === false ? null : { ...sampleExample(slot, slots, change), ...change.sample },
     answeredPid: change.answeredPid ?? null,
     ...(change.isHostBusy && { isHostBusy: true }),
+    ...(change.slowSyncMs && { slowSyncMs: change.slowSyncMs }),
     isDiskHanging: change.isDiskHanging ?? false,
     observedAtUnixMs: NOW - (change.ageMs ?? 200),
     writesPerSecond: change.writesPerSecond === undefined ? 100 : change.writesPerSecond,

@@ -147,6 +147,7 @@ describe('a host', () => {
       'arrays',
       'drives',
       'clock',
+      'storage and network',
     ]);
     expect(judgeHost(findings()).unknowns).toEqual([]);
   });

@@ -1,6 +1,6 @@
 /** Makes the judge's evidence from what the nodes have recorded at one moment. */
 import { stops } from '../../../../cluster-node/contract/alarms.ts';
-import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/contract/conditions.ts';
+import { DISK_HANGS_AFTER_MS, SLOW_SYNC_MS } from '../../../../cluster-node/contract/conditions.ts';
 import type { RecordedSample } from '../../../../cluster-node/contract/recording.ts';
 import { servingIn } from '../../../../cluster-node/contract/serving.ts';
 import { earlierReport, STALLED_MS } from '../../../../cluster-node/judgement/client-service.ts';
@@ -10,6 +10,7 @@ import {
   type NodeEvidence,
   type NodeReport,
   silenceLimitMs,
+  waitsForCpu,
 } from '../../../../cluster-node/judgement/evidence.ts';
 import type { ClusterView } from '../../../contract/model.ts';
 import type { NodeMoment } from './node-player.ts';
@@ -46,6 +47,8 @@ export function recordedEvidence(
       absenceText: absence ? `${name} ${absence.text}.` : undefined,
       isDiskHanging:
         absence === null && pendingMs >= DISK_HANGS_AFTER_MS && !hearsay?.isDiskFull && !stops(alarms, 'votes'),
+      slowSyncMs: sample?.fsyncP50Ms && sample.fsyncP50Ms >= SLOW_SYNC_MS ? sample.fsyncP50Ms : undefined,
+      isHostBusy: sample !== null && waitsForCpu(sample),
     };
   });
   // The leader knows who was a member then. Those that have left since have no record here.
