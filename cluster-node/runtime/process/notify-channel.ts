@@ -6,12 +6,13 @@ import { type ChildProcess, spawn } from 'node:child_process';
 
 /**
  * systemd drops a message whose sender has ended, and before 246, which brought --no-block, systemd-notify does not wait.
- * There logger(1) sends a copy and stays. The line breaks in its tag set the assignments apart from syslog's header.
+ * Debian's SELinux policy keeps it from sending at all, which is logged once. In both cases logger(1) sends a copy and
+ * stays. The line breaks in its tag set the assignments apart from syslog's header.
  */
 const PASS_ON = `case $(systemd-notify --help) in *--no-block*) is_old= ;; *) is_old=yes ;; esac
 while IFS='\t' read -r first second; do
-  systemd-notify "$first" \${second:+"$second"}
-  case $is_old$first in yesWATCHDOG=* | yesREADY=* | yesEXTEND*)
+  systemd-notify "$first" \${second:+"$second"} && needs_copy=$is_old || { needs_copy=yes; exec 2>/dev/null; }
+  case $needs_copy$first in yesWATCHDOG=* | yesREADY=* | yesEXTEND*)
     { echo; sleep 8; } | logger --udp --socket "$NOTIFY_SOCKET" --tag "\n$first\nX_SYNOD=" & ;;
   esac
 done`;
