@@ -2,13 +2,12 @@
 import { Download, Upload } from 'lucide-react';
 import { useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { goToQuery, useRoute, useRouteQuery } from '../../../route/router.ts';
+import { goToQuery, useRouteQuery } from '../../../route/router.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Segmented } from '../../../ui/segmented.tsx';
 import { ExportDialog } from './files/export-dialog.tsx';
 import { ImportDialog } from './files/import-dialog.tsx';
-import { folderOf } from './folders.ts';
-import { KeysView } from './keys-view.tsx';
+import { KeysView, type ShownKeys } from './keys-view.tsx';
 import { LeasesView } from './leases/leases-view.tsx';
 import { LocksView } from './leases/locks-view.tsx';
 import { ReadFrom } from './no-majority.tsx';
@@ -17,12 +16,11 @@ import { SizesView } from './sizes-view.tsx';
 
 export function DataTab({ cluster }: { cluster: ClusterView }) {
   const view = viewIn(useRouteQuery());
-  const route = useRoute();
+  const [shown, onShown] = useState<ShownKeys | null>(null);
   const [asKnownBy, onNode] = useState<string | null>(null);
   const [open, setOpen] = useState<'export' | 'import' | null>(null);
   const source = { cluster, asKnownBy, onNode };
   const about = { clusterId: cluster.clusterId, clusterName: cluster.name };
-  const folder = folderOf(route.screen === 'cluster' ? (route.key ?? '') : '', '/');
   return (
     <div className="flex h-[max(480px,calc(100vh-166px))] flex-col gap-3">
       <div className="flex items-center gap-2">
@@ -46,11 +44,11 @@ export function DataTab({ cluster }: { cluster: ClusterView }) {
           <Upload aria-hidden className="size-3.5" /> Import…
         </Button>
       </div>
-      {view === 'keys' && <KeysView {...source} />}
+      {view === 'keys' && <KeysView {...source} onShown={onShown} />}
       {view === 'sizes' && <SizesView {...source} />}
       {view === 'leases' && <LeasesView {...source} />}
       {view === 'locks' && <LocksView {...source} />}
-      {open === 'export' && <ExportDialog {...about} {...{ asKnownBy, folder }} onClose={() => setOpen(null)} />}
+      {open === 'export' && <ExportDialog {...about} {...{ asKnownBy, shown }} onClose={() => setOpen(null)} />}
       {open === 'import' && <ImportDialog {...about} onClose={() => setOpen(null)} />}
     </div>
   );

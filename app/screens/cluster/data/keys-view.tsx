@@ -22,9 +22,17 @@ import { isSearch, type Keys, noSearch, type Search, useKeys } from './use-keys.
 import { useSettled } from './use-settled.ts';
 import { WriteDialog, type WriteTarget } from './write-dialog.tsx';
 
+export interface ShownKeys {
+  readonly prefix: string;
+  /** null: the latest. */
+  readonly revision: number | null;
+  readonly isFiltered: boolean;
+}
+
 type Open = { kind: 'write'; target: WriteTarget } | { kind: 'delete'; target: DeleteTarget } | null;
 
-export function KeysView(source: Source) {
+/** `onShown` is told which keys are listed, and null when the view closes. */
+export function KeysView({ onShown, ...source }: Source & { onShown: (shown: ShownKeys | null) => void }) {
   const { clusterId, name: clusterName } = source.cluster;
   const [{ prefix, selected }, setSelection] = useKeySelection(clusterId);
   const [delimiter, setDelimiter] = useState<string | null>(delimiters[0]);
@@ -36,6 +44,11 @@ export function KeysView(source: Source) {
   if (isLinked !== wasLinked) setWasLinked(isLinked);
   if (isLinked && !wasLinked) setSearch({ ...noSearch, deleted: true });
   const [open, setOpen] = useState<Open>(null);
+  const isFiltered = isSearch(typedSearch);
+  useLayoutEffect(() => {
+    onShown({ prefix, revision, isFiltered });
+    return () => onShown(null);
+  }, [onShown, prefix, revision, isFiltered]);
   const reading = { asKnownBy: source.asKnownBy, revision };
   const typed = useSettled(prefix, 150);
   const asked = keyBytes(typed) === null ? '' : typed;

@@ -8,13 +8,15 @@ import { saveFile } from '../../../../ui/save-file.ts';
 import { Sentences } from '../../../../ui/sentences.tsx';
 import { formatCount, plural } from '../../../../words/format.ts';
 import { keyProblem } from '../key-problem.ts';
+import type { ShownKeys } from '../keys-view.tsx';
 
 /** Saves the keys of a prefix as JSON. Nothing is saved unless all of them were read. */
 export function ExportDialog(
-  props: ChangedCluster & { asKnownBy: string | null; folder: string; onClose: () => void },
+  props: ChangedCluster & { asKnownBy: string | null; shown: ShownKeys | null; onClose: () => void },
 ) {
   const { clusterId, clusterName: cluster, asKnownBy } = props;
-  const [prefix, setPrefix] = useState(props.folder);
+  const [prefix, setPrefix] = useState(props.shown?.prefix ?? '');
+  const revision = props.shown?.revision ?? null;
   const [progress, setProgress] = useState('');
   const isStopped = useRef(false);
   const save = async (prefix: string) => {
@@ -22,7 +24,7 @@ export function ExportDialog(
     setProgress('Reading the first keys…');
     const parts: Blob[] = [];
     let last = { keys: 0, revision: 0 };
-    const asked = { clusterId, cluster, asKnownBy, prefix, revision: null };
+    const asked = { clusterId, cluster, asKnownBy, prefix, revision };
     for await (const part of exportParts((page) => calls.kv.export.call(page), asked)) {
       if (isStopped.current) return null;
       parts.push(new Blob([part.text]));
@@ -36,7 +38,7 @@ export function ExportDialog(
   return (
     <ChangeDialog
       onClose={props.onClose}
-      title={`Export keys of ${cluster}`}
+      title={`Export keys of ${cluster}${revision === null ? '' : ` at revision ${formatCount(revision)}`}`}
       description="A JSON file with keys and values of one revision, also binary ones. It has no history, users or roles: a backup has those."
       verb="Export"
       testId="export-run"
@@ -56,6 +58,12 @@ export function ExportDialog(
         value={prefix}
         onChange={(event) => setPrefix(event.target.value)}
       />
+      {props.shown?.isFiltered && (
+        <Sentences
+          tone="warning"
+          items={['The search does not apply. To export deleted keys, go to a revision before their deletion.']}
+        />
+      )}
       {asKnownBy !== null && (
         <Sentences tone="warning" items={['The keys are read from one node only, and may be old.']} />
       )}
