@@ -48,13 +48,17 @@ export function buildLoad(): Promise<void> {
 
 export async function measureLoad(bench: Bench, load: Load & { readonly rounds: number }): Promise<Sample[]> {
   const samples: Sample[] = [];
+  const turns = bench.isTogether ? [bench.clusters] : bench.clusters.map((cluster) => [cluster]);
+  const measure = async (cluster: BenchCluster) => {
+    const figures = await measureOnce(cluster, load);
+    bench.progress(`${load.work}: ${cluster.name}: ${Math.round(figures.figure)}`);
+    for (const [figure, value] of Object.entries(figures))
+      samples.push({ scenario: load.work, figure, cluster: cluster.name, value });
+  };
   for (let round = 0; round < load.rounds; round++)
-    for (const cluster of round % 2 === 0 ? bench.clusters : bench.clusters.toReversed()) {
+    for (const clusters of round % 2 === 0 ? turns : turns.toReversed()) {
       await atRest(bench.clusters);
-      const figures = await measureOnce(cluster, load);
-      bench.progress(`${load.work}: ${cluster.name}: ${Math.round(figures.figure)}`);
-      for (const [figure, value] of Object.entries(figures))
-        samples.push({ scenario: load.work, figure, cluster: cluster.name, value });
+      await Promise.all(clusters.map(measure));
     }
   return samples;
 }

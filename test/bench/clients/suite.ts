@@ -7,7 +7,8 @@
  *   --rounds N     how often each row is measured (3); the table has the medians
  *   --megabytes N  the size of the store in the sized rows (30)
  *   --short        a fifth of the work: shows that a row runs, but its figures are not those of the manual
- *   --beside COMMIT  also the nodes of this commit, in the same rounds. Compare their CPU time: it varies less than rates
+ *   --beside COMMIT  also the nodes of this commit, in the same rounds
+ *   --together     loads the clusters at the same moment, so the machine's changing speed is the same for all. Compare CPU times
  *   --alone        without etcd
  *   --json         for machines
  */
@@ -49,7 +50,7 @@ export async function benchClients(args: readonly string[]): Promise<void> {
     loads.push(Number(loadavg()[0]?.toFixed(1)));
     process.stderr.write(`${line}\n`);
   };
-  const bench = { clusters, client, progress };
+  const bench = { clusters, client, progress, isTogether: options.together };
   const startClusters = async (group: ClientRow['clusters']) => {
     // The project's own client makes the long logs of the other rows, in the clear.
     const isForGo = group.startsWith('go');
@@ -112,6 +113,7 @@ function parseOptions(args: readonly string[]) {
       beside: { type: 'string' },
       short: flag,
       alone: flag,
+      together: flag,
       json: flag,
     },
   });

@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- far`: an operator's jobs on hosts of the lab (which takes root), while etcd's Go client writes. Each
  * row has a job's seconds, or its failure. No acknowledged write may be lost. The commands' steps go to stderr.
- * The rows `builtin` and `openssh` upload the bytes of the row `plain ssh`.
+ * The rows `builtin` and `openssh` move the same bytes as plain ssh in the row before them.
  *
  *   --only CONDITION  far: the console is behind 1 Mbit/s, 200 ms and 1 % loss each way
  *                     busy: each host has a tenth of a core
@@ -22,7 +22,7 @@ import { Operator } from '../changes/operator.ts';
 import { buildGoProgram } from '../go-program.ts';
 import { type Condition, conditions } from './conditions.ts';
 import { doJobs, type Site } from './jobs.ts';
-import { compareUploads } from './transfers.ts';
+import { compareTransfers } from './transfers.ts';
 
 const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const;
 const refuse = (why: string) => Object.assign(new Error(why), { code: 'ERR_PARSE_ARGS' });
@@ -70,7 +70,7 @@ async function play(
     await operator.run(['host', 'add', name, ...login]);
   }
   await begin(lab);
-  if (uploadBytes !== undefined) await compareUploads({ lab, folder, job }, uploadBytes);
+  if (uploadBytes !== undefined) await compareTransfers({ lab, folder, job }, uploadBytes);
   await doJobs({ lab, folder, writerProgram, keys, operator, nextOperator, job });
 }
 

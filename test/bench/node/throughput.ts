@@ -39,6 +39,8 @@ const names: Record<WorkloadKind, string> = {
 };
 
 export interface Bench {
+  /** The Go client loads all clusters at once, and not in turn. */
+  readonly isTogether?: boolean;
   readonly clusters: readonly BenchCluster[];
   readonly client: LoadClient;
   readonly progress: (line: string) => void;
