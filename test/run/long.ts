@@ -31,6 +31,10 @@ const groups: Readonly<Record<string, Group>> = {
     about: 'the remedies must lead out of each interrupted change; see its --help',
     scripts: [['test/dead-ends/main.ts']],
   },
+  vm: {
+    about: 'a host with its own kernel: power cuts, pulled disks and cables, SELinux; needs root',
+    scripts: [[...VITEST, '--config=test/vm/vitest.config.ts']],
+  },
   platforms: {
     about: 'Wine, an imitated Mac and an arm64 node; needs root and the set-up',
     scripts: [[...VITEST, '--config=test/platforms/vitest.config.ts']],
