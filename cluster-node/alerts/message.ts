@@ -105,7 +105,12 @@ export function textOf(items: readonly Item[], sender: Sender, leftOut = 0): str
 /** Clients choose names that reach alerts. This breaks what a chat tool would make a mention or a link of. */
 export function forChat(item: Item): Item {
   const inert = (text: string) =>
-    text.replaceAll('<', '‹').replaceAll(/@|\](?=[(:])|(https?|ftp|mailto)(?=:)|www(?=\.)/gi, `$&${ZERO_WIDTH_SPACE}`);
+    text
+      .replaceAll('<', '‹')
+      .replaceAll(
+        /@|\](?=[(:])|(https?|ftp|mailto)(?=:)|www(?=\.)|[\p{L}\d](?=\.\p{L}{2})/giu,
+        `$&${ZERO_WIDTH_SPACE}`,
+      );
   return { ...item, summary: inert(item.summary), lines: item.lines.map(inert) };
 }
 

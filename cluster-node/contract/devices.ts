@@ -51,8 +51,8 @@ export type Layer = z.infer<typeof layerSchema>;
 
 const cardSchema = z.object({
   name: z.string(),
-  /** `missing`: its bond had it before. */
-  link: z.enum(['up', 'down', 'missing']),
+  /** `missing`: its bond had it before. `unused`: it is down, and an operator has accepted that. */
+  link: z.enum(['up', 'down', 'missing', 'unused']),
   bond: z.string().optional(),
   /** In Mbit/s: now, and the highest that the node has seen. null: the card does not say. */
   speed: z.number().nullable(),
@@ -68,6 +68,8 @@ export const devicesSchema = z.object({
   dataDir: z.string(),
   layers: z.array(layerSchema),
   cards: z.array(cardSchema),
+  /** When an agent began to read it, on the host's clock. */
+  readAtUnixMs: z.number().optional(),
 });
 export type Devices = z.infer<typeof devicesSchema>;
 

@@ -5,9 +5,10 @@ export const STORAGE_SOCKET_VARIABLE = 'SYNOD_STORAGE';
 export const END_OF_ANSWER = 'synod-end';
 
 const commands = {
-  dmsetup: 'dmsetup status --noflush',
-  zpool: 'zpool status -PLp',
-  btrfs: `findmnt -lnt btrfs -o UUID,TARGET | sort -uk1,1 | while read -r id at; do echo "uuid $id"; btrfs device stats "$at"; btrfs replace status -1 "$at"; echo; done`,
+  dmsetup: 'timeout -s KILL 60 dmsetup status --noflush',
+  zpool: 'timeout -s KILL 60 zpool status -PLp',
+  // findmnt knows no UUID once the device that was mounted is gone.
+  btrfs: `findmnt -lnt btrfs -o MAJ:MIN,TARGET | sort -ubk1,1 | while read -r _ at; do for question in 'filesystem show' 'device stats' 'replace status -1'; do timeout -s KILL 60 btrfs $question "$at"; done; done`,
 };
 export type StorageTool = keyof typeof commands;
 

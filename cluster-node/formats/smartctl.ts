@@ -108,7 +108,7 @@ export function parseDrive(json: string, at: DriveAddress): Drive {
 
 /** Such a volume says that it is well, whatever the state of its drives. */
 export function isRaidVolume({ model }: Pick<Drive, 'model'>): boolean {
-  return /logical volume|raid|\bperc\b|^(lsi|avago|broadcom|adaptec|asr\d*|smc)\b/i.test(model ?? '');
+  return /logical volume|raid|\b(perc|dellboss)\b|^(lsi|avago|broadcom|adaptec|asr\d*|smc)\b/i.test(model ?? '');
 }
 
 export function unknownDrive({ device, type }: DriveAddress, why: string): Drive {

@@ -53,10 +53,11 @@ export class DriveWatch {
     await this.#keep();
   }
 
-  forget(serial: string): void {
-    const others = this.#known.filter(({ drive }) => drive.serial !== serial);
-    if (others.length === this.#known.length) return;
-    this.#know(others);
+  /** So that one loss is one alert. The drive keeps its baseline, in case it comes back. */
+  noteLostByArray(serial: string): void {
+    const lost = this.#known.find(({ drive }) => drive.serial === serial);
+    if (lost === undefined || lost.isLostByArray) return;
+    this.#know(this.#known.map((one) => (one === lost ? { ...one, isLostByArray: true } : one)));
     if (this.#writing === null) this.#keep().catch(() => undefined);
   }
 

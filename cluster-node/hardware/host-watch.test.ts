@@ -138,6 +138,16 @@ it('calls a sound drive bad when it vanishes, but not when no drive can be asked
   expect(await host.read()).toEqual([]);
 });
 
+it('gives a listed drive a second chance, and leaves one that its array has lost to the array', async () => {
+  const host = new Host();
+  await host.read(drive(0));
+  expect([await host.read(silent), await host.read(silent)]).toEqual([[], [BAD]]);
+  host.watch.drives.noteLostByArray('A');
+  expect(await host.read()).toEqual([]);
+  // It still has its baseline.
+  expect(await host.read(drive(1))).toEqual([BAD]);
+});
+
 it('finds an array whose last disk has failed', async () => {
   const host = new Host();
   host.put('mdstat', 'md0 : broken raid1 sda1[0]\n      100 blocks [2/1] [U_]\n');

@@ -6,6 +6,7 @@ import type { Logger } from 'pino';
 import { DEVICES_EVERY_MS } from '../contract/devices.ts';
 import type { Hardware } from '../contract/hardware.ts';
 import { FINDING_AGAIN_MS, type HostFinding, type HostReport } from '../contract/host-report.ts';
+import { drivesAtFault } from '../judgement/device-troubles.ts';
 import {
   type HostReason,
   heatReasons,
@@ -97,10 +98,8 @@ export class HostWatch {
     const { hardware, space } = this;
     const { devices, reasons } = this.devices;
     const layers = devices?.layers ?? [];
-    const isPresent = (serial: string) => layers.some((one) => one.serial === serial && one.state !== 'missing');
-    // Its array reports such a drive until it is replaced, so one loss is one alert.
-    for (const { state, serial } of layers)
-      if (serial && state === 'missing' && !isPresent(serial)) this.drives.forget(serial);
+    for (const { serial, state } of drivesAtFault(layers))
+      if (serial && state !== 'errors') this.drives.noteLostByArray(serial);
     this.#findings = [
       ...findingsOf('space', space === null ? [] : spaceReasons(space)),
       ...findingsOf('array', [...reasons.storage, ...raidReasons(hardware, layers)]),

@@ -17,6 +17,8 @@ const knownDriveSchema = z.object({
   isSilent: z.boolean(),
   /** It was silent in a reading that reached all drives. Missing in files before 0.4.0. */
   isGone: z.boolean().optional(),
+  /** Its array has reported its loss since its last answer, and does so until it is replaced. */
+  isLostByArray: z.boolean().optional(),
 });
 export type KnownDrive = z.infer<typeof knownDriveSchema>;
 
@@ -43,7 +45,9 @@ export function afterReading(known: readonly KnownDrive[], reading: DriveReading
     .filter(({ drive }) => !isRaidVolume(drive))
     .map((one) => {
       const isSilent = !sleeps(one.drive);
-      return { ...one, isSilent, isGone: isSilent && (one.isGone === true || reading.unknown === null) };
+      // One that is still listed may just be busy.
+      const isSure = reading.unknown === null && (one.isSilent || !found.some((now) => isAtSamePlace(now, one.drive)));
+      return { ...one, isSilent, isGone: isSilent && (one.isGone === true || isSure) };
     });
   return [...present, ...absent].slice(0, MOST_KNOWN);
 }
@@ -63,11 +67,11 @@ export function afterAccepting(
     });
 }
 
-export function driveReasons({ drive, baseline, isSilent, isGone }: KnownDrive): readonly HostReason[] {
+export function driveReasons({ drive, baseline, isSilent, isGone, isLostByArray }: KnownDrive): readonly HostReason[] {
   const { reasons } = judgeDrive(drive, baseline);
   if (!isSilent) return reasons;
   const bad = reasons.find(({ level }) => level === 'bad');
-  if (bad === undefined && !isGone) return [];
+  if (isLostByArray || (bad === undefined && !isGone)) return [];
   const serial = drive.serial === null ? '' : ` Its serial number is ${drive.serial}.`;
   const text = `It no longer answers.${serial}${bad === undefined ? '' : ` The last report was: “${bad.text}”`}`;
   const nextStep = "Replace the drive. If you have removed it, accept the changes of the host's drives.";

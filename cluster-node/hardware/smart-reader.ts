@@ -122,8 +122,9 @@ async function askBehind(
   for (const type of types) {
     if (empty >= EMPTY_IN_A_ROW || isOver()) break;
     const drive = await ask(parts, { device, type });
-    if (drive.unknown === null) behind.push(drive);
-    empty = drive.unknown === null ? 0 : empty + 1;
+    const isThere = drive.unknown === null || drive.obstacle === 'asleep';
+    if (isThere) behind.push(drive);
+    empty = isThere ? 0 : empty + 1;
     if (behind.length > 0 && !type.includes(',')) break;
   }
   return behind;

@@ -14,7 +14,7 @@ import type { HostReason } from './host-troubles.ts';
 
 /** Plugging in a cable causes a few. */
 const MANY_ERRORS = 10;
-const MOST_NAMED = 3;
+const MOST_NAMED_DRIVES = 3;
 const ACCEPT = "If that is intended, accept the changes of the host's hardware.";
 
 const repairs: Readonly<Partial<Record<Layer['kind'], (name: string) => string>>> = {
@@ -45,24 +45,31 @@ export function storageReasons(layers: readonly Layer[]): HostReason[] {
 
 function describe(layer: Layer, below: readonly Layer[]): string {
   const isMember = repairs[layer.kind] === undefined;
-  const drives = new Set(drivesAtFault(isMember ? [layer, ...below] : below));
+  const drives = new Set(
+    drivesAtFault(isMember ? [layer, ...below] : below).map((drive) =>
+      describeDrive(drive, layer.kind === 'multipath' ? 'path' : 'drive'),
+    ),
+  );
   const own = layer.state === 'failed' ? 'has failed' : `is ${layerStateInWords(layer)}`;
   const first = layer.kind === 'drive' ? [] : [`It lies under the data, and ${own}.`];
-  const more = drives.size > MOST_NAMED ? [`${drives.size} drives are affected.`] : [];
-  return [...first, ...[...drives].slice(0, MOST_NAMED), ...more].join(' ');
+  const more = drives.size > MOST_NAMED_DRIVES ? [`${drives.size} drives are affected.`] : [];
+  return [...first, ...[...drives].slice(0, MOST_NAMED_DRIVES), ...more].join(' ');
 }
 
-/** A sentence for each. */
-function drivesAtFault(layers: readonly Layer[]): string[] {
+/** Each has the state of the member that lies on it. */
+export function drivesAtFault(layers: readonly Layer[]): Layer[] {
   const isAtFault = ({ state }: Layer) => state === 'failed' || state === 'missing' || state === 'errors';
   return layers.filter(isAtFault).flatMap((layer) => {
     const below = layersBelow(layers, layer);
     const drives = below.some(isAtFault) ? [] : [layer, ...below].filter(({ kind }) => kind === 'drive');
-    const what = layer.state === 'missing' ? 'is missing' : layer.state === 'failed' ? 'has failed' : 'has errors';
-    return drives.map(
-      (drive) => `The drive ${drive.name}${layerDetails(drive) && ` (${layerDetails(drive)})`} ${what}.`,
-    );
+    return drives.map((drive) => ({ ...drive, state: layer.state }));
   });
+}
+
+function describeDrive(drive: Layer, noun: string): string {
+  const what = drive.state === 'missing' ? 'is missing' : drive.state === 'failed' ? 'has failed' : 'has errors';
+  // Its successor may have its name by now.
+  return `The ${noun} ${drive.state === 'missing' ? 'that was ' : ''}${drive.name}${layerDetails(drive) && ` (${layerDetails(drive)})`} ${what}.`;
 }
 
 function adviceOn({ kind, name, state }: Layer): string {
@@ -74,13 +81,12 @@ function adviceOn({ kind, name, state }: Layer): string {
 
 export function networkReasons(cards: readonly Card[]): HostReason[] {
   const ofBonds = [...Map.groupBy(cards, ({ bond }) => bond)].flatMap(([bond, legs]): HostReason[] => {
-    const lost = legs.filter(({ link }) => link !== 'up');
+    const lost = legs.filter(({ link }) => link === 'down' || link === 'missing');
     if (bond === undefined || lost.length === 0) return [];
     const which = lost.map(({ name, link }) => `${name} ${link === 'down' ? 'has no link' : 'has left it'}`);
-    const text = `It has ${legs.length - lost.length} of its ${legs.length} links: ${listed(which)}.`;
+    const text = `It has ${legs.filter(({ link }) => link === 'up').length} of its ${legs.length} links: ${listed(which)}.`;
     const check = `Check the card, the cable and the switch port of ${listed(lost.map(({ name }) => name))}.`;
-    const nextStep = lost.some(({ link }) => link === 'missing') ? `${check} ${ACCEPT}` : check;
-    return [{ level: 'bad', subject: `bond ${bond}`, text, nextStep }];
+    return [{ level: 'bad', subject: `bond ${bond}`, text, nextStep: `${check} ${ACCEPT}` }];
   });
   return [...ofBonds, ...cards.flatMap(cardReasons)];
 }

@@ -68,7 +68,7 @@ export function restartAfterFastExit(policy: RestartPolicy, inARow: number, why:
 }
 
 export function describeExit(exit: Pick<NodeExit, 'code' | 'signal' | 'isOutOfMemory'>): string {
-  if (exit.isOutOfMemory) return 'the kernel killed the node for lack of memory';
+  if (exit.isOutOfMemory) return 'the node died when the kernel killed a process for lack of memory';
   if (exit.signal !== null) return `the node was ended by ${exit.signal}`;
   if (exit.code === null) return 'the node ended in an unknown way';
   // The exit code's name says what is wrong even if a full disk lost the log.

@@ -20,9 +20,10 @@ export function nodeDevicesReader(): (folders: readonly DataFolder[]) => Promise
     })),
   );
   return async (folders) => {
+    const readAtUnixMs = Date.now();
     const ifHanging = folders.map(({ dataDir }) => ({ dataDir, kept: null }));
     return inTurn(await within(readNotes(folders), limitMs.answer, ifHanging), async ({ dataDir, kept }) =>
-      withMemory(await readDevices(dataDir, sources), kept, Date.now()),
+      withMemory({ ...(await readDevices(dataDir, sources)), readAtUnixMs }, kept, readAtUnixMs),
     );
   };
 }

@@ -1,13 +1,21 @@
 /** Follows a block device through /sys down to its drives. The links to a pulled drive stay, and lead nowhere. */
 import { readFile } from 'node:fs/promises';
+import { isRaidVolume } from '../../formats/smartctl.ts';
 import { inTurn, kernelNames, kernelText } from '../../metrics/kernel-files.ts';
 import { parseMdstat } from '../mdstat.ts';
-import { type Chain, chainOf, isCut, type LayerState, missingDrive, type Sources, withState } from './chain.ts';
+import {
+  type Chain,
+  chainOf,
+  lacksDrive,
+  type LayerState,
+  missingDrive,
+  OPAQUE,
+  type Sources,
+  withState,
+} from './chain.ts';
 import { mappedChain } from './device-mapper.ts';
 
-/** Models of the volumes of RAID controllers. Their makers also sell plain drives, so the vendor does not tell. */
-const VOLUME = /logical.volume|^perc|^mr\d|raid|^smc\d|^dellboss/i;
-const DEAD = ['offline', 'transport-offline', 'dead', 'deleting'];
+const DEAD = ['offline', 'transport-offline', 'dead', 'deleting', 'connecting'];
 
 /** `name` is the kernel's. */
 export async function blockChain(name: string, sources: Sources): Promise<Chain> {
@@ -24,9 +32,7 @@ export async function blockChain(name: string, sources: Sources): Promise<Chain>
   );
   if (files.includes('dm')) return await mappedChain(folder, members, sources);
   if (files.includes('md')) return await arrayChain(name, members, sources);
-  return chainOf({ kind: 'other', name, state: 'unknown', why: 'Synod cannot look into this kind of device' }, [
-    ...members.values(),
-  ]);
+  return chainOf({ kind: 'other', name, ...OPAQUE }, [...members.values()]);
 }
 
 /** A partition that is gone no longer says that it was one. */
@@ -36,16 +42,21 @@ function diskOf(name: string): string {
 
 async function driveChain(name: string, folder: string, files: readonly string[]): Promise<Chain> {
   const known = kernelNames(`${folder}/device`);
-  const [state = '', model = '', ofNvme = '', page = ''] = await inTurn(
-    ['state', 'model', 'serial', 'vpd_pg80'],
+  const [state = '', vendor = '', model = '', ofNvme = '', page = ''] = await inTurn(
+    ['state', 'vendor', 'model', 'serial', 'vpd_pg80'],
     async (file) => (known.includes(file) ? await kernelText(`${folder}/device/${file}`) : ''),
   );
   // SCSI's page 0x80 has a header of four bytes. virtio has a file of its own.
   const raw = ofNvme || page.slice(4) || (files.includes('serial') ? await kernelText(`${folder}/serial`) : '');
   const serial = raw.replace(/[^ -~]/g, '').trim();
   const drive = { kind: 'drive', name, ...(model && { detail: model }), ...(serial && { serial }) } as const;
-  if (DEAD.includes(state)) return chainOf({ ...drive, state: 'failed' });
-  return VOLUME.test(model)
+  // With NVMe's own multipath, each controller has a state.
+  const controllers = known.filter((one) => /^nvme\d+$/.test(one));
+  const states =
+    controllers.length > 0 ? await inTurn(controllers, (one) => kernelText(`${folder}/device/${one}/state`)) : [state];
+  const dead = states.filter((one) => DEAD.includes(one));
+  if (dead.length > 0) return chainOf({ ...drive, state: dead.length === states.length ? 'failed' : 'errors' });
+  return isRaidVolume({ model: `${vendor} ${model}` })
     ? chainOf({
         ...drive,
         state: 'unknown',
@@ -61,12 +72,14 @@ async function arrayChain(name: string, members: ReadonlyMap<string, Chain>, { s
     // md learns of a pulled drive at the next write.
     return {
       chain: withState(chain, flags.includes('faulty') ? 'failed' : undefined),
-      isLost: flags.includes('in_sync') && isCut(chain),
+      isLost: flags.includes('in_sync') && lacksDrive(chain),
     };
   });
   const raid = parseMdstat(await readFile(`${proc}/mdstat`, 'utf8').catch(() => '')).find((one) => one.name === name);
   const state: LayerState =
-    raid?.isActive && roles.some(({ isLost }) => isLost) ? { state: 'degraded' } : arrayState(raid);
+    raid?.isActive && roles.some(({ isLost }) => isLost)
+      ? { state: raid.disks === null ? 'failed' : 'degraded' }
+      : arrayState(raid);
   return chainOf(
     { kind: 'md', name, detail: raid?.level ?? undefined, ...state },
     roles.map(({ chain }) => chain),

@@ -3,7 +3,7 @@ import type { Layer } from '../../contract/devices.ts';
 import { inTurn, kernelNames, kernelText } from '../../metrics/kernel-files.ts';
 import { kernelNameOf } from '../../metrics/mount-devices.ts';
 import { blockChain } from './block-devices.ts';
-import { type Chain, chainOf, isCut, type Sources, withState } from './chain.ts';
+import { type Chain, chainOf, lacksDrive, type Sources, withState } from './chain.ts';
 
 /** These match /sys and `btrfs device stats`. The counters last until somebody resets them. */
 const LOST_WRITES = /(write|flush)(_io)?_errs +[1-9]/;
@@ -21,14 +21,17 @@ export async function btrfsChain(uuid: string, sources: Sources): Promise<Chain>
     withState(await blockChain(name, sources), failed.includes(name) ? 'failed' : undefined),
   );
   const isLacking =
-    members.some(isCut) || (await ofEach('missing')).includes('1') || (ids.length > 1 && LOST_WRITES.test(errors));
+    members.some(lacksDrive) || (await ofEach('missing')).includes('1') || (ids.length > 1 && LOST_WRITES.test(errors));
   const profiles = kernelNames(`${folder}/allocation/data`).filter((one) => /^(raid|single$|dup$)/.test(one));
   const percent = /([\d.]+)% done/.exec(report)?.[1];
   const top = {
     kind: 'btrfs',
     name: (await kernelText(`${folder}/label`)) || uuid.slice(0, 8),
     detail: profiles.join(' and '),
-    state: stateOf({ isLacking, isReplacing, errors }),
+    state:
+      members.some(lacksDrive) && !profiles.some((one) => /^raid[1-9]/.test(one))
+        ? 'failed'
+        : stateOf({ isLacking, isReplacing, errors }),
     ...(isReplacing && percent && { progressRatio: Number(percent) / 100 }),
   } as const;
   return chainOf(
@@ -54,7 +57,7 @@ function stateOf({
 
 /** /sys has neither the progress of a replacement, nor the names of the devices with errors. */
 async function reportOn(uuid: string, { ask }: Sources): Promise<string> {
-  return (await ask('btrfs')).split(/^uuid /m).find((one) => one.startsWith(uuid)) ?? '';
+  return (await ask('btrfs')).split(/^Label: .* uuid: /m).find((one) => one.startsWith(uuid)) ?? '';
 }
 
 function failedIn(report: string, sources: Sources): Promise<string[]> {

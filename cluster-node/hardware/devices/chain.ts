@@ -6,6 +6,8 @@ import type { AskTool } from './storage-tools.ts';
 export type Chain = readonly [top: Layer, ...below: Layer[]];
 export type LayerState = Pick<Layer, 'state' | 'progressRatio' | 'why'>;
 
+export const OPAQUE: LayerState = { state: 'unknown', why: 'Synod does not read the state of this kind of device' };
+
 export interface Sources extends KernelRoots {
   readonly ask: AskTool;
 }
@@ -14,7 +16,7 @@ export function chainOf(top: Omit<Layer, 'depth'>, members: readonly Chain[] = [
   return [{ ...top, depth: 0 }, ...members.flat().map((layer) => ({ ...layer, depth: layer.depth + 1 }))];
 }
 
-export function missingDrive(name = '(no name)'): Chain {
+export function missingDrive(name = 'not found at boot'): Chain {
   return chainOf({ kind: 'drive', name, state: 'missing' });
 }
 
@@ -24,6 +26,6 @@ export function withState([top, ...below]: Chain, state: Layer['state'] | undefi
 }
 
 /** Whether a drive has vanished that no redundancy within the chain covers. */
-export function isCut(chain: Chain): boolean {
+export function lacksDrive(chain: Chain): boolean {
   return chain.find(({ state }) => ['missing', 'degraded', 'rebuilding'].includes(state))?.state === 'missing';
 }

@@ -1,7 +1,16 @@
 /** LVM, LUKS and multipath. The lines of `dmsetup status` are in Documentation/admin-guide/device-mapper. */
 import type { Layer } from '../../contract/devices.ts';
 import { inTurn, kernelText } from '../../metrics/kernel-files.ts';
-import { type Chain, chainOf, isCut, type LayerState, missingDrive, type Sources, withState } from './chain.ts';
+import {
+  type Chain,
+  chainOf,
+  lacksDrive,
+  type LayerState,
+  missingDrive,
+  OPAQUE,
+  type Sources,
+  withState,
+} from './chain.ts';
 
 /** By the first word of a device's UUID. */
 const kinds: Readonly<Record<string, Layer['kind']>> = {
@@ -29,6 +38,8 @@ export async function mappedChain(
   if (kind === 'lvm' && /-missing_\d+_\d+$/.test(mapped)) return missingDrive();
   const name = kind === 'lvm' ? volumeName(mapped) : mapped;
   const legs = [...members.values()].filter((one) => legNumber(one) >= 0).sort((a, b) => legNumber(a) - legNumber(b));
+  const isOpaque = kind === 'other' || [...members.values()].some(([one]) => /_[tcv]data$/.test(one.name));
+  if (isOpaque) return chainOf({ kind, name, ...OPAQUE }, [...members.values()]);
   if (kind !== 'multipath' && legs.length === 0) return chainOf({ kind, name, state: 'online' }, [...members.values()]);
   const status = (await sources.ask('dmsetup')).split('\n').find((line) => line.startsWith(`${mapped}: `));
   if (kind !== 'multipath') return mirrorChain(name, legs, status ?? '');
@@ -61,7 +72,7 @@ function mirrorChain(name: string, legs: readonly Chain[], status: string): Chai
     / (?<detail>mirror) .* (?<done>\d+)\/(?<total>\d+) 1 (?<health>\S+)/.exec(status);
   const { detail, health = '', done, total } = found?.groups ?? {};
   const states = Array.from(health, (character) => legStates[character] ?? 'failed');
-  const state: LayerState = legs.some(isCut)
+  const state: LayerState = legs.some(lacksDrive)
     ? { state: 'degraded' }
     : mirrorState(states, Number(done) / Number(total));
   // A repair or a split can leave gaps in the numbers.

@@ -6,7 +6,7 @@ import type { HostReason } from '../../judgement/host-troubles.ts';
 import { writeFileDurably } from '../../storage/files.ts';
 import type { Sources } from './chain.ts';
 import { readDevices, readKeptDevices } from './read-devices.ts';
-import { withMemory } from './with-memory.ts';
+import { accepted, withMemory } from './with-memory.ts';
 
 export interface DeviceWatchParts {
   readonly dataDir: string;
@@ -44,7 +44,7 @@ export class DeviceWatch {
 
   /** Forgets the drives, paths, legs and speeds that are gone. Rejects if that cannot be written. */
   async accept(): Promise<void> {
-    this.#know(this.#reading);
+    this.#know(this.#reading && accepted(this.#reading));
     while (this.#writing !== null) await this.#writing.catch(() => undefined);
     await this.#keep();
   }
@@ -56,9 +56,11 @@ export class DeviceWatch {
 
   async #keep(): Promise<void> {
     const text = JSON.stringify({ formatVersion: 1, devices: this.devices });
-    if (text === this.#keptText) return;
+    // Progress alone is not worth a sync.
+    const news = text.replaceAll(/(?<="progressRatio":)[^,}]+/g, '');
+    if (news === this.#keptText) return;
     this.#writing = writeFileDurably(this.#parts.keptPath, Buffer.from(text)).finally(() => (this.#writing = null));
     await this.#writing;
-    this.#keptText = text;
+    this.#keptText = news;
   }
 }

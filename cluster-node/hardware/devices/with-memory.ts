@@ -1,5 +1,6 @@
 /** The kernel forgets a drive that is gone, and a card's earlier speed. This takes them from the reading before. Pure. */
 import { type Card, type Devices, type Layer, layersBelow } from '../../contract/devices.ts';
+import { drivesAtFault } from '../../judgement/device-troubles.ts';
 
 const BURST_ENDS_MS = 600_000;
 
@@ -10,8 +11,16 @@ export function withMemory(now: Devices, before: Devices | null, nowUnixMs: numb
   return { ...now, layers: withLostDrives(now.layers, before.layers), cards: withLostLegs(cards, before.cards) };
 }
 
+/** What is remembered once an operator has accepted this reading. */
+export function accepted(now: Devices): Devices {
+  return {
+    ...now,
+    cards: now.cards.map((card) => (card.bond && card.link === 'down' ? { ...card, link: 'unused' } : card)),
+  };
+}
+
 function withLostDrives(now: readonly Layer[], before: readonly Layer[]): Layer[] {
-  const earlier = (layer: Layer) => before.find(({ kind, name }) => kind === layer.kind && name === layer.name);
+  const earlier = (layer: Layer) => before.findLast(({ kind, name }) => kind === layer.kind && name === layer.name);
   const layers = now.map((layer) => {
     const then = layer.state === 'missing' ? earlier(layer) : undefined;
     return then ? { ...layer, serial: then.serial, detail: then.detail } : { ...layer };
@@ -19,11 +28,22 @@ function withLostDrives(now: readonly Layer[], before: readonly Layer[]): Layer[
   // From the drives upwards, so that a lost drive goes under the array that had it.
   for (const layer of layers.toReversed()) {
     const then = earlier(layer);
-    const drives = drivesBelow(layers, layer);
-    // A tool that stops answering has mended nothing.
-    if (layer.state === 'unknown' && then?.state === 'degraded' && isSameMembers(drives, drivesBelow(before, then)))
-      layer.state = 'degraded';
-    const lost = then ? lostDrives(layer, drives, drivesBelow(before, then)) : [];
+    if (then === undefined) continue;
+    const [drives, drivesThen] = [drivesBelow(layers, layer), drivesBelow(before, then)];
+    if (layer.state === 'unknown')
+      keepTrouble([layer, ...layersBelow(layers, layer)], [then, ...layersBelow(before, then)]);
+    // Whether a copy restores redundancy depends on what was before.
+    if (layer.state === 'syncing' && (then.state === 'degraded' || then.state === 'rebuilding'))
+      layer.state = 'rebuilding';
+    const lost = lostDrives(layer, drives, drivesThen);
+    const hasGrown = then.state === 'syncing' || (then.state === 'online' && drives.length > drivesThen.length);
+    if (
+      layer.state === 'rebuilding' &&
+      hasGrown &&
+      lost.length === 0 &&
+      drivesAtFault(layersBelow(layers, layer)).length === 0
+    )
+      layer.state = 'syncing';
     if (lost.length === 0) continue;
     if (layer.state === 'online' || layer.state === 'unknown') layer.state = 'degraded';
     const missing = lost.map((drive): Layer => ({ ...drive, state: 'missing', depth: layer.depth + 1 }));
@@ -44,8 +64,12 @@ function lostDrives({ kind, state }: Layer, now: readonly Layer[], before: reado
   return before.filter((one) => !now.some(({ serial, name }) => (serial ?? name) === (one.serial ?? one.name)));
 }
 
-function isSameMembers(now: readonly Layer[], before: readonly Layer[]): boolean {
-  return before.every(({ name, state }, at) => name === now[at]?.name && state === now[at].state);
+/** A tool that stops answering has mended nothing. Changes `now`. Both lists begin with the same layer. */
+function keepTrouble(now: readonly Layer[], before: readonly Layer[]): void {
+  const present = before.filter(({ state }) => state !== 'missing');
+  const wasToldByTool = present.some(({ state }) => state === 'failed' || state === 'rebuilding');
+  if (!wasToldByTool || now.some(({ name }, at) => name !== present[at]?.name)) return;
+  for (const [at, layer] of now.entries()) layer.state = present[at]?.state ?? layer.state;
 }
 
 function drivesBelow(layers: readonly Layer[], layer: Layer): Layer[] {
@@ -59,6 +83,7 @@ function cardWithMemory(card: Card, before: readonly Card[], nowUnixMs: number):
   const added = card.errors - then.errors;
   return {
     ...card,
+    link: card.link === 'down' && then.link === 'unused' ? 'unused' : card.link,
     bestSpeed: Math.max(card.speed ?? 0, then.bestSpeed ?? 0) || null,
     burst: added > 0 ? { errors: (lasting?.errors ?? 0) + added, lastAtUnixMs: nowUnixMs } : lasting,
   };

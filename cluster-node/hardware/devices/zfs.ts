@@ -4,7 +4,7 @@ import { inTurn, kernelText } from '../../metrics/kernel-files.ts';
 import { devicesOfMount, kernelNameOf, poolOf } from '../../metrics/mount-devices.ts';
 import type { Mount } from '../../metrics/proc.ts';
 import { blockChain } from './block-devices.ts';
-import { type Chain, chainOf, isCut, missingDrive, type Sources, withState } from './chain.ts';
+import { type Chain, chainOf, lacksDrive, missingDrive, type Sources, withState } from './chain.ts';
 
 /** A line of the status' table. */
 interface Row {
@@ -25,7 +25,7 @@ export async function poolChain(mount: Mount, sources: Sources): Promise<Chain> 
   const pool = { kind: 'pool', name } as const;
   if (word === '') return chainOf({ ...pool, state: 'unknown', why: '`zpool status` gave no answer' }, members);
   const state =
-    word === 'ONLINE' && members.some(isCut)
+    word === 'ONLINE' && members.some(lacksDrive)
       ? 'degraded'
       : stateOf(
           word,

@@ -58,7 +58,7 @@ const FIRST_DEVICES_MS = 20_000;
 async function detailsOf(client: ReadingClient, hostId: string): Promise<Details> {
   const busiest = await client.health
     .busiest({ hostId })
-    .catch(() => ({ programs: [], unknown: 'The running console is of an earlier release.' }));
+    .catch(() => ({ programs: [], unknown: 'The running console gave no list; it may be of an earlier release.' }));
   for (const endMs = performance.now() + FIRST_DEVICES_MS; ; await sleep(250)) {
     const health = await client.health.get({ hostId });
     const mayCome = busiest.unknown === null && health.watches?.length && performance.now() < endMs;

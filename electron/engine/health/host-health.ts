@@ -28,7 +28,7 @@ import { judgeSync, notHeard } from './pure/sync-verdict.ts';
 /** Readings are dropped after this time. That allows for three missed ones. */
 const HARDWARE_FRESH_MS = 35_000;
 const DEVICES_FRESH_MS = 4 * DEVICES_EVERY_MS;
-/** A sample that arrives so soon after an answer may have been taken before it. */
+/** A reading that is dated so soon after an answer may have been taken before it. */
 const OVERTAKEN_MS = 2000;
 const BASELINES = 'driveBaseline';
 const WATCH_INTERVAL_MS = 2000;
@@ -53,9 +53,10 @@ export class HostHealths {
     this.#options = options;
   }
 
-  take({ hostId, atUnixMs, sample }: ReceivedSample): void {
+  take({ hostId, atUnixMs, clockOffsetMs, sample }: ReceivedSample): void {
     const { hardware, drives, devices } = sample.host;
-    if (devices) this.#devices.set(hostId, { atUnixMs, value: devices });
+    const readAtUnixMs = devices?.[0]?.readAtUnixMs;
+    if (devices && readAtUnixMs) this.#devices.set(hostId, { atUnixMs: readAtUnixMs - clockOffsetMs, value: devices });
     if (hardware) this.#hardware.set(hostId, { atUnixMs, value: hardware });
     if (!drives) return;
     this.#drives.set(hostId, { atUnixMs, value: drives });
@@ -121,8 +122,6 @@ export class HostHealths {
       }
     };
     const warnings = (await Promise.all(this.#watches(hostId).map(tell))).flat();
-    // That reading has what the nodes have just forgotten.
-    this.#devices.delete(hostId);
     return { drives: known.length, warnings };
   }
 
@@ -189,7 +188,15 @@ export class HostHealths {
   }
 
   #reportOf(nodeId: string): HostReport | null {
-    return this.#fresh(this.#accepted.get(nodeId), OVERTAKEN_MS)?.value ?? this.#sampleOf(nodeId)?.host ?? null;
+    const seenAtUnixMs = this.#options.observations.node(nodeId)?.observedAtUnixMs ?? 0;
+    const sample = this.#sampleOf(nodeId);
+    return sample && (this.#acceptedSince(nodeId, seenAtUnixMs) ?? sample.host ?? null);
+  }
+
+  /** The node's answer, if a reading of that time may have what it has forgotten since. */
+  #acceptedSince(nodeId: string, atUnixMs: number): HostReport | null {
+    const accepted = this.#accepted.get(nodeId);
+    return accepted && atUnixMs <= accepted.atUnixMs + OVERTAKEN_MS ? accepted.value : null;
   }
 
   #watches(hostId: string): NodeWatch[] {
@@ -240,7 +247,9 @@ export class HostHealths {
   }
 
   #freshDevices(hostId: string): Dated<Devices[]> | null {
-    return this.#fresh(this.#devices.get(hostId), DEVICES_FRESH_MS);
+    const read = this.#fresh(this.#devices.get(hostId), DEVICES_FRESH_MS);
+    const members = this.#options.store.listMembersOnHost(hostId);
+    return read && members.some(({ nodeId }) => this.#acceptedSince(nodeId, read.atUnixMs)) ? null : read;
   }
 
   #freshDrives(hostId: string): Dated<Drives> | null {

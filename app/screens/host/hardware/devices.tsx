@@ -97,7 +97,9 @@ export function Cards({ details: { devices, devicesAtUnixMs, reasons } }: { deta
         columns={cardColumns}
         figures={['speed', 'errors since boot']}
         rowClass={({ name, bond, link }) =>
-          bond !== undefined && link !== 'up' ? tones.bad : reasons.some(({ card }) => card === name) && tones.warn
+          bond !== undefined && (link === 'down' || link === 'missing')
+            ? tones.bad
+            : reasons.some(({ card }) => card === name) && tones.warn
         }
       />
     </SectionCard>

@@ -71,7 +71,7 @@ function AcceptDrives(props: { host: HostView; isOffered: boolean; onAccepted: (
         <ChangeDialog
           onClose={() => setOpen(false)}
           size="sm"
-          title={`Accept the current values of the drives of ${host.name}?`}
+          title={`Accept the current values of the drives and cards of ${host.name}?`}
           verb="Accept"
           testId="accept-drives"
           order={{ hostId: host.hostId }}

@@ -17,7 +17,8 @@ fi
 if [ -n "$(active fapolicyd)" ]; then
   if ! root true; then say fapolicyd unreadable
   elif root grep -Eq '^permissive *= *1' /etc/fapolicyd/fapolicyd.conf; then say fapolicyd permissive
-  elif root grep -sqxF '${FAPOLICYD_RULE}' /etc/fapolicyd/compiled.rules /etc/fapolicyd/fapolicyd.rules; then say fapolicyd allows
+  elif root grep -sqrE '^(allow.*=)?${PROGRAMS}/' /etc/fapolicyd/compiled.rules /etc/fapolicyd/fapolicyd.rules \\
+    /etc/fapolicyd/fapolicyd.trust /etc/fapolicyd/trust.d; then say fapolicyd allows
   elif root test -e /etc/fapolicyd/fapolicyd.rules; then say fapolicyd oneFile
   else say fapolicyd refuses; fi
 fi`;
