@@ -130,7 +130,7 @@ const examples: Record<ConditionName, Example> = {
   },
   hostBusy: { nodes: third({ isHostBusy: true, sample: { host: { smart, findings: [], isBusy: true } } }) },
   quotaNearlyFull: {
-    nodes: [says({ store: { bytes: 95, quotaBytes: 100 } as NodeSample['store'] })],
+    nodes: [says({ store: { bytes: 95, quotaBytes: 100 } })],
     gaps: { record: LASTS },
   },
   clientsImpaired: lockedOut('expired'),

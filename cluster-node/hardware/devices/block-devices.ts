@@ -15,7 +15,7 @@ import {
 } from './chain.ts';
 import { mappedChain } from './device-mapper.ts';
 
-const DEAD = ['offline', 'transport-offline', 'dead', 'deleting', 'connecting'];
+const DEAD = new Set(['offline', 'transport-offline', 'dead', 'deleting', 'connecting']);
 
 /** `name` is the kernel's. */
 export async function blockChain(name: string, sources: Sources): Promise<Chain> {
@@ -54,7 +54,7 @@ async function driveChain(name: string, folder: string, files: readonly string[]
   const controllers = known.filter((one) => /^nvme\d+$/.test(one));
   const states =
     controllers.length > 0 ? await inTurn(controllers, (one) => kernelText(`${folder}/device/${one}/state`)) : [state];
-  const dead = states.filter((one) => DEAD.includes(one));
+  const dead = states.filter((one) => DEAD.has(one));
   if (dead.length > 0) return chainOf({ ...drive, state: dead.length === states.length ? 'failed' : 'errors' });
   return isRaidVolume({ model: `${vendor} ${model}` })
     ? chainOf({

@@ -2,8 +2,7 @@
 import * as z from 'zod';
 import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 
-export const [PROGRAMS = ''] = hostPlace('system').roots;
-export const FAPOLICYD_RULE = `allow perm=any all : dir=${PROGRAMS}/`;
+const [PROGRAMS = ''] = hostPlace('system').roots;
 
 /** For `probeScript`, which defines `say`, `root` and `active`. */
 export const confinementLines = `

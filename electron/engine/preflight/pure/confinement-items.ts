@@ -1,8 +1,11 @@
 /** Checks SELinux and fapolicyd. A host on which they enforce nothing has no such items. */
+import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import type { CheckItem } from '../../../contract/checks.ts';
 import { fail, pass, unknown, warn } from '../../provision/plan/check-item.ts';
-import { type Confinement, FAPOLICYD_RULE, PROGRAMS } from '../probes/confinement.ts';
+import type { Confinement } from '../probes/confinement.ts';
 
+const [PROGRAMS = ''] = hostPlace('system').roots;
+const FAPOLICYD_RULE = `allow perm=any all : dir=${PROGRAMS}/`;
 /** It comes before the rules that deny, which begin at 30. */
 const RULES_FILE = '/etc/fapolicyd/rules.d/25-synod.rules';
 const RELOAD = 'systemctl restart fapolicyd.service';
