@@ -118,7 +118,10 @@ export const cardColumns: Columns<Card> = {
   card: (one) => one.name,
   bond: (one) => one.bond ?? '–',
   link: (one) => one.link,
-  speed: ({ link, speed }) => (link !== 'up' ? '–' : speed && formatSpeed(speed)),
+  speed: ({ link, speed, bestSpeed }) => {
+    if (link !== 'up') return '–';
+    return speed && `${formatSpeed(speed)}${bestSpeed && bestSpeed > speed ? `, was ${formatSpeed(bestSpeed)}` : ''}`;
+  },
   'errors since boot': (one) => one.errors,
 };
 

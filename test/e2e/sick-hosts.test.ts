@@ -37,7 +37,7 @@ describe.skipIf(!runs)('hosts that are not well', { timeout: 60_000 }, () => {
   }
 
   it('stand first in the fleet, each with its reason, and sort by a column', async () => {
-    await shown('host-row-host-2', /SMART says that it is failing.*and 3 more/s);
+    await shown('host-row-host-2', /SMART says that it is failing.*and 4 more/s);
     await expect.poll(rows, PATIENCE).toEqual(['host-2', 'host-5', 'host-3', 'host-4', 'host-6', 'host-1']);
     await shown('host-row-host-5', /Last answer .* ago\. The figures are from then\. .*did not answer/);
     await opened.page.getByRole('button', { name: 'clock' }).click();
@@ -48,7 +48,10 @@ describe.skipIf(!runs)('hosts that are not well', { timeout: 60_000 }, () => {
   it('with a failing drive: what has changed of it and what that means', async () => {
     await openHost('host-2');
     await shown('host-answer', /Critical/);
+    await shown('busiest-programs', /93 %\s+zstd nightly-backup\.service/);
     await link('Hardware').click();
+    await shown('storage-chain', /md0\s+being rebuilt, 37 % done.*sdb\s+missing.*VBG2J77A/s);
+    await shown('network-cards', /eno2\s+bond0\s+up\s+1 Gbit/);
     await shown('drive-/dev/sda', /Reallocated_Sector_Ct 0 → 24 since .*surface or its cells are wearing out/s);
     await shown('node-watches', /SMART of one drive\. Nobody is told.*it is failing/s);
     expect(await axeFinds(opened.page)).toEqual([]);

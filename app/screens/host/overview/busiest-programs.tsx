@@ -28,11 +28,11 @@ export function BusiestPrograms({ hostId }: { hostId: string }) {
                 <h3 className="text-2xs text-faint">{title}</h3>
                 {programs.length === 0 && <p className="text-dim">{data ? 'None seen.' : 'Measuring…'}</p>}
                 {programs.map((one) => (
-                  <p key={`${one.name} ${one.unit}`} className="flex justify-between gap-3">
+                  <p key={`${one.name} ${one.unit}`} className="flex gap-2">
+                    <b className="w-20 shrink-0 font-medium whitespace-nowrap">{amountInWords(one)}</b>
                     <span className="truncate" title={one.unit ?? one.name}>
                       {one.name} <span className="text-xs text-dim">{one.unit}</span>
                     </span>
-                    <span className="shrink-0">{amountInWords(one)}</span>
                   </p>
                 ))}
               </div>
