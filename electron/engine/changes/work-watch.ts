@@ -83,7 +83,8 @@ export class WorkWatch {
   }
 
   #hasComputed(member: MemberStatus): boolean {
-    const work = workOf(member);
+    // A late sample counts too.
+    const work = member.observation?.service.work;
     if (work?.kind !== 'compute') return false;
     const isFirst = !this.#marks.has(keyOf(member, work));
     return this.#passes(keyOf(member, work), work.done) && !isFirst;

@@ -49,8 +49,10 @@ export async function awaitStarts(port: Followed, wait: Omit<Wait, 'timeoutMs'> 
 }
 
 function isStarting(member: MemberStatus): boolean {
-  if (member.sample !== null || member.service?.state !== 'running' || member.pausedBy !== null) return false;
-  return sayWork(member) !== null || !isSilent(member);
+  // A busy host's samples come late, and its node is slow to say that it starts.
+  const { sample, service, isHostBusy = false } = member.observation ?? {};
+  if (sample !== null || service?.state !== 'running' || member.pausedBy !== null) return false;
+  return isHostBusy || (member.fresh && (sayWork(member) !== null || !isSilent(member)));
 }
 
 function agreedLeader(
