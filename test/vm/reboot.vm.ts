@@ -1,4 +1,5 @@
 /** `host reboot` of a real kernel. It needs a quorum beside the host, so the machine is plugged into a lab's switch. */
+import { writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { run } from '../lab/command.ts';
 import { startLab } from '../lab/lab.ts';
@@ -23,7 +24,15 @@ test('the node comes back with what was written meanwhile', async () => {
     await server.synod(
       `host add lab${number} --address ${at} --user ops --key ${keyPath} --fingerprint ${fingerprints[0]}`,
     );
-  await server.createCluster('lab1,lab2,db');
+  // The usual heartbeats alone would keep an emulated node busy.
+  const file = {
+    name: 'shop',
+    place: 'system',
+    hosts: ['lab1', 'lab2', 'db'],
+    settings: { heartbeat: '1s', 'election-timeout': '10s' },
+  };
+  writeFileSync(`${server.folder}/shop.yaml`, JSON.stringify(file));
+  await server.createCluster('cluster apply --file shop.yaml');
   const bootId = () => server.sh('cat /proc/sys/kernel/random/boot_id');
   const before = await bootId();
 

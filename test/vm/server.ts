@@ -37,14 +37,14 @@ export class Server extends Machine {
     await this.synod(`host add db --address 127.0.0.1 ${login} --listen-client 0.0.0.0`);
   }
 
-  async createCluster(hosts = 'db'): Promise<void> {
+  async createCluster(
+    command = `cluster create shop --hosts db --place system --data-dir /srv/data --client-port ${this.clientPort}`,
+  ): Promise<void> {
     // Under emulation, Node may take a minute to load the program, and so may each reading of SMART.
     await this.sh(`cd /etc/systemd/system; mkdir -p /srv/data synod-.service.d synod_drives-.timer.d
       printf '[Service]\\nTimeoutStartSec=600\\n' >synod-.service.d/emulated.conf
       printf '[Timer]\\nOnActiveSec=\\nOnActiveSec=300\\nOnUnitActiveSec=600\\n' >synod_drives-.timer.d/emulated.conf`);
-    await this.synod(
-      `cluster create shop --yes --hosts ${hosts} --place system --data-dir /srv/data --client-port ${this.clientPort}`,
-    );
+    await this.synod(`${command} --yes`);
     this.access = JSON.parse(await this.synod('--json cluster access shop')) as Access;
   }
 

@@ -66,7 +66,12 @@ export class WorkWatch {
   hasProgressed({ members: all, nowUnixMs }: ClusterStatus): boolean {
     const members = all.filter(({ nodeId }) => nodeId === (this.#watched.nodeId ?? nodeId));
     if (members.filter((member) => this.#hasComputed(member)).length > 0) this.#computedAtUnixMs = nowUnixMs;
-    this.isSlow = members.some(isOlderAtWork) || nowUnixMs - this.#computedAtUnixMs < COMPUTES_FOR_MS;
+    this.isSlow =
+      members.some(isOlderAtWork) ||
+      members.some(
+        (one) => isTooBusyToTell(one) && nowUnixMs - (one.observation?.observedAtUnixMs ?? 0) < limitMs.start,
+      ) ||
+      nowUnixMs - this.#computedAtUnixMs < COMPUTES_FOR_MS;
     this.#show(members);
     return members.flatMap((member) => [this.#hasDecided(member), this.#hasWorked(member)]).includes(true);
   }
@@ -133,6 +138,11 @@ export function sayWork(member: MemberStatus): string | null {
 const workOf = ({ sample, service }: MemberStatus) => (sample ?? service)?.work;
 const keyOf = ({ nodeId }: MemberStatus, { kind, slot }: NodeWork) => `${nodeId} ${kind} ${slot}`;
 const hasBytes = (work: NodeWork | null | undefined) => !!work && work.kind !== 'compute' && work.kind !== 'replay';
+
+/** Its host reports, but is so short of CPU that neither node nor service manager answers in time. */
+export function isTooBusyToTell({ observation }: MemberStatus): boolean {
+  return observation?.isHostBusy === true && observation.sample === null && observation.service.state === 'unknown';
+}
 
 function isOlderAtWork(member: MemberStatus): boolean {
   const { sample, service } = member;

@@ -9,7 +9,7 @@ import { wayToRenew } from '../../../contract/certificates.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
 import type { Followed } from '../../changes/follow.ts';
 import type { ServicePort } from '../../changes/node-port.ts';
-import { followWork, sayWork, type Watched } from '../../changes/work-watch.ts';
+import { followWork, isTooBusyToTell, sayWork, type Watched } from '../../changes/work-watch.ts';
 import { EtcdCallError } from '../../etcd/call-error.ts';
 import { DEFAULT_TIMEOUTS, EtcdClient } from '../../etcd/client.ts';
 import { FailureError } from '../../failures/failure.ts';
@@ -51,6 +51,7 @@ export async function awaitStarts(port: Followed, wait: Omit<Wait, 'timeoutMs'> 
 function isStarting(member: MemberStatus): boolean {
   // A busy host's samples come late, and its node is slow to say that it starts.
   const { sample, service, isHostBusy = false } = member.observation ?? {};
+  if (isTooBusyToTell(member)) return true;
   if (sample !== null || service?.state !== 'running' || member.pausedBy !== null) return false;
   return isHostBusy || (member.fresh && (sayWork(member) !== null || !isSilent(member)));
 }
