@@ -41,6 +41,14 @@ test('a restart that fails is a failure, and a start that fails long after a sto
   });
 });
 
+test('a start that fails after a kill is not why the run ended', () => {
+  const result = (word: string) => `synod-n.service: Failed with result '${word}'.`;
+  expect(ended('killed', { 101: result('signal'), 159: result('timeout') })).toMatchObject({
+    way: 'killed',
+    failedStart: { exitReason: 'timeout' },
+  });
+});
+
 test('a host that was restarted to mend a failure is not its cause', () => {
   expect(ended('hostRestarted', { 105: fatal(11) }, 150).way).toBe('failed');
   expect(ended('hostRestarted', { 155: fatal(11) }, 150).way).toBe('hostRestarted');

@@ -34,7 +34,9 @@ export function exitsIn(entries: readonly LogEntry[]): Exit[] {
 
 /** The newest exit. systemd's line on it follows the node's own, which has the system's error. */
 export function lastExitIn(entries: readonly LogEntry[]): Exit | undefined {
-  const [last, before] = exitsIn(entries).reverse();
+  const [last, before] = exitsIn(entries)
+    .filter(({ exitReason }) => exitReason !== 'signal')
+    .reverse();
   return last && !last.systemError && before?.exitReason === last.exitReason
     ? { ...last, systemError: before.systemError }
     : last;
@@ -72,7 +74,11 @@ function withFirstExit(end: RunEnd, exits: readonly Exit[], { atUnixMs, bootUnix
     ) ?? first;
   if (exitReason === 'outOfMemory')
     return way === 'killed' ? { way: exitReason, text: 'was killed by the kernel for lack of memory', agoMs } : end;
+  const wasKilledFirst = exits.some(
+    (exit) => exit.exitReason === 'signal' && exit.atUnixMs >= fromUnixMs && exit.atUnixMs < first.atUnixMs,
+  );
   const hadEndedBefore =
+    (way === 'killed' && wasKilledFirst) ||
     way === 'outOfMemory' ||
     (way === 'stopped' && first.atUnixMs - fromUnixMs > RESTART_MS) ||
     (way === 'hostRestarted' && first.atUnixMs > bootUnixMs);

@@ -106,6 +106,7 @@ export function exitInJournal(line: string): ExitReason | null {
   const code = /: Main process exited, code=exited, status=(\d+)/.exec(line)?.[1];
   if (code !== undefined) return whyExited(Number(code))[0];
   if (/: Watchdog timeout /.test(line)) return 'watchdog';
+  if (/: Failed with result 'signal'/.test(line)) return 'signal';
   return byResult[/: Failed with result '([\w-]+)'/.exec(line)?.[1] ?? '']?.[0] ?? null;
 }
 

@@ -122,7 +122,7 @@ function placed(trouble: Trouble, verdict: Verdict, known: Knowledge): PlacedTro
   const about = members.find(({ nodeId }) => nodeId === trouble.hostId);
   if (about) return { ...trouble, nodeIds: [about.nodeId], where: placeOf(about) };
   const alone = trouble.condition === 'noQuorum' && asAlone(verdict, known);
-  if (alone) return { ...trouble, ...alone };
+  if (alone) return { ...trouble, ...alone, title: `${trouble.title}, or a node is cut off` };
   const { quorum, nodes } = verdict.situation;
   const present = quorum.leader
     ? [...quorum.working, ...quorum.vouchedFor]

@@ -29,6 +29,7 @@ async function freeze(site: Site, slots: readonly number[], [seconds, pause, tim
 }
 
 const ONE_OUTAGE = ['+ orders has no quorum', '- orders had no quorum'];
+const OF_LONE_NODE = ['+ orders has no quorum, or a node is cut off', '- orders had no quorum'];
 
 test('an outage under a leader stays open until something is committed', async () => {
   const site = await calm();
@@ -105,7 +106,7 @@ test('a page names a busy host and an injected fault', async () => {
 test('each of several long outages pages', async () => {
   const site = await calm();
   await freeze(site, [2, 3], [16, 20, 5]);
-  expect(told(site)).toEqual(Array.from({ length: 5 }, () => ONE_OUTAGE).flat());
+  expect(told(site)).toEqual(Array.from({ length: 5 }, () => OF_LONE_NODE).flat());
   expect(site.messages.flatMap(({ notices }) => notices).filter(({ alert }) => alert.wasCutOff)).toEqual([]);
 });
 
@@ -117,7 +118,7 @@ test.each([[[1, 2]], [[2, 3]]])('short outages of %j add up to one alert, which 
   const recurring = '+ orders had no quorum again and again';
   expect(told(site)).toEqual([recurring]);
   await freeze(site, slots, [20, 60]);
-  expect(told(site)).toEqual([recurring, ...ONE_OUTAGE]);
+  expect(told(site)).toEqual([recurring, ...OF_LONE_NODE]);
 });
 
 test.each([3, 1])('a node of %i that keeps flapping is one warning', async (size) => {
@@ -177,7 +178,7 @@ test('an outage that flickered does not count towards the next, which gets the a
   await site.run(120);
   for (const slot of [2, 3]) site.extras.set(slot, { alarms: [{ kind: 'diskFull', text: 'full' }] });
   await site.run(30);
-  expect(told(site)).toEqual([...ONE_OUTAGE, ONE_OUTAGE[0]]);
+  expect(told(site)).toEqual([...OF_LONE_NODE, ONE_OUTAGE[0]]);
   const last = site.messages.flatMap(({ notices }) => notices).findLast(({ alert }) => alert.condition === 'noQuorum');
   expect(itemOf(last!, SENDER).lines.at(-1)).toContain('What to do: Free some space');
 });

@@ -148,7 +148,8 @@ export const nodeConditions = {
     }),
     health: 'warn',
     says: ['is cut off from the others', 'was cut off from the others'],
-    alertAdvice: 'See in the status which hosts run. Check the network between those: cables, firewalls and MTU.',
+    alertAdvice:
+      'See in the status which hosts run. Check the network between those: cables, traffic, firewalls and MTU.',
     ifPlanned: 'expected',
   },
   nodeAstray: {

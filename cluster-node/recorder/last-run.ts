@@ -8,8 +8,11 @@ import { type Stamp, stampNow } from './format.ts';
 import { oomKillsNow } from './host-figures.ts';
 import { eventsIn, readLines, samplesIn } from './read.ts';
 
-/** The kernel counts its kills for the whole host. After this long, a new one says little about this node. */
-const OOM_WITHIN_MS = 60_000;
+/**
+ * The kernel counts its kills for the whole host. After this long, a new one says little about this node.
+ * A host that is short of memory may need minutes for the next start.
+ */
+const OOM_WITHIN_MS = 300_000;
 const FULL_HEAP_RATIO = 0.9;
 const LAST_LINES = 20;
 

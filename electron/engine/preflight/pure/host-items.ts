@@ -96,7 +96,7 @@ function copyItems({ host, others, members }: CheckInput): CheckItem[] {
   if (copies.length === 0) return [];
   const found = `it has the keys and data of ${copies.join(', and of ')}: it is a clone, or they share a home`;
   const nextStep =
-    'On a clone, never run that node: disable its units and delete its folders, or install the machine anew. In a shared home, delete nothing and use the system place.';
+    'On a clone, never run that node: disable the units and delete the folders that have its id in their names (in /etc/synod/nodes and /var/lib/synod, or in ~/.synod/nodes), or install the machine anew. In a shared home, delete nothing and use the system place.';
   return [fail('copied nodes', found, nextStep)];
 }
 
