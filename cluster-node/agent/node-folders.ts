@@ -107,9 +107,16 @@ export async function openNodeFolder(place: HostPlace, nodeId: string): Promise<
   };
 }
 
+/** Each is read for every sample, and rarely changes. Keyed by path. */
+const parsedConfigs = new Map<string, { readonly text: string; readonly config: z.infer<typeof nodeConfigSchema> }>();
+
 export async function readConfig(path: string) {
   try {
-    return nodeConfigSchema.parse(JSON.parse(await readFile(path, 'utf8')));
+    const [text, known] = [await readFile(path, 'utf8'), parsedConfigs.get(path)];
+    if (known?.text === text) return known.config;
+    const config = nodeConfigSchema.parse(JSON.parse(text));
+    parsedConfigs.set(path, { text, config });
+    return config;
   } catch (cause) {
     const why = cause instanceof z.ZodError ? z.prettifyError(cause) : (cause as Error).message;
     throw new CallFailedError(
