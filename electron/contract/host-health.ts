@@ -78,7 +78,7 @@ export function describeWatch({ node, cluster, sendsAlerts, report }: NodeWatch)
   const smart = drives === 0 ? '' : `, and SMART of ${drives === 1 ? 'one drive' : `${drives} drives`}`;
   return [
     `${who} watches its disk space, the storage, network cards, memory errors and temperatures that the kernel shows${smart}.`,
-    ...(unknown === null ? [] : [`${drives === 0 ? 'No drive is' : 'Not all drives are'} watched: ${unknown}.`]),
+    ...(unknown === null ? [] : [`${drives === 0 ? 'SMART is not read' : 'Some drives give no SMART'}: ${unknown}.`]),
     sendsAlerts ? 'Critical findings are sent as alerts.' : `Nobody is told: ${cluster} has no receiver for alerts.`,
   ].join(' ');
 }

@@ -80,6 +80,8 @@ async function acceptDrives(client: EngineClient, hostId: string): Promise<void>
 
 function describe(host: Details, name: string): Lines {
   const { disks, drives, syncs, unknowns, reasons, busiest, devices = [], watches = [] } = host;
+  if (host.watches?.length === 0 && host.level === 'unknown')
+    return `${name}: unknown. Hosts without nodes are not monitored. To check it: synod host check ${name}`;
   return [
     `${name}: ${host.level}. ${host.headline}`,
     reasons.map(({ level, subject, text, nextStep }) => [

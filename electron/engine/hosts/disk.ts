@@ -2,6 +2,7 @@
 
 /** null: the host does not report it. */
 export interface Disk {
+  /** Without root's reserve, as in the percentage of `df`. */
   readonly totalBytes: number;
   readonly freeBytes: number;
   readonly freeInodes: number | null;
@@ -19,7 +20,7 @@ export interface Disk {
 export const diskFunction = String.raw`disk() {
   { df -Pk "$2" && df -Pi "$2"; } 2>/dev/null | awk -v name="$1" -v OFS='\t' '
     {for (at = 5; at < NF && $at !~ /^([0-9]+%|-)$/; at++);}
-    NR == 2 {total = $(at - 3); free = $(at - 1); point = $(++at); while (at < NF) point = point " " $(++at)}
+    NR == 2 {total = sprintf("%.0f", $(at - 2) + $(at - 1)); free = $(at - 1); point = $(++at); while (at < NF) point = point " " $(++at)}
     NR == 4 {inodes = $(at - 1)}
     END {
       while ((getline < "/proc/mounts") > 0) {gsub(/\\040/, " ", $2); if ($2 == point) {type = $3; options = $4}}
