@@ -11,6 +11,7 @@ const readersOf = {
   smartctl: ['smartctl.ts'],
   Linux: ['descriptor-watch.ts'],
   systemd: ['unit-status.ts'],
+  zpool: ['devices/zfs.ts'],
   'the makers of disks': ['hardware/controllers.ts', 'disk-items.ts'],
   OpenSSH: ['askpass-question.ts', 'askpass.ts', 'client-failure.ts', 'host-key-probe.ts', 'openssh-connect.ts'],
   ssh2: ['ssh2/connect.ts', 'keys/private-key.ts'],

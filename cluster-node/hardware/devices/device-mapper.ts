@@ -12,14 +12,14 @@ import {
   withState,
 } from './chain.ts';
 
-/** By the first word of a device's UUID. */
+/** Keyed by the first word of a device's UUID. */
 const kinds: Readonly<Record<string, Layer['kind']>> = {
   LVM: 'lvm',
   CRYPT: 'luks',
   mpath: 'multipath',
   part: 'partition',
 };
-/** By a leg's character in the status of a RAID or a mirror. Any other means that it has failed. */
+/** Keyed by a leg's character in the status of a RAID or a mirror. Any other means that it has failed. */
 const legStates: Readonly<Record<string, Layer['state']>> = { A: 'online', a: 'syncing', R: 'errors' };
 const UNANSWERED: LayerState = {
   state: 'unknown',

@@ -149,7 +149,7 @@ describe('a host', () => {
       'clock',
       'storage and network',
     ]);
-    expect(judgeHost(findings()).unknowns).toEqual([]);
+    expect(judgeHost(findings({ devices: [] })).unknowns).toEqual([]);
   });
 
   it('is unknown when it is not heard, whatever was known before', () => {
