@@ -28,3 +28,23 @@ test('the batch leaves although its last proposal is refused', () => {
   for (const sequence of [1, 2, 3]) propose(sequence, true);
   expect(propose(4, false)).toEqual([3, 3]);
 });
+
+test.each([
+  ['small values for near followers wait for the decision', 3, 1, [1, 2]],
+  ['distant followers get overlapping batches', 0, 1, [1, 1, 1]],
+  ['large values do not wait', 3, 40_000, [1, 1, 1]],
+])('%s', (_, nearMs, bytes, batches) => {
+  const cluster = new DiskCluster([1, 2, 3], { nearMs, maxBatchBytes: 1e6 });
+  cluster.run(1000);
+  const leader = cluster.leader();
+  const followers = [1, 2, 3].filter((member) => member !== leader);
+  for (const member of followers) cluster.hanging.add(member);
+  cluster.effects.length = 0;
+  for (const sequence of [1, 2, 3]) cluster.propose(leader, String(sequence).repeat(bytes), sequence);
+  cluster.hanging.clear();
+  cluster.run(50);
+  const sent = cluster
+    .effectsOf(leader, 'send')
+    .flatMap(({ to, message }) => (to === followers[0] && message.kind === 'accept' && message.entries.length) || []);
+  expect([sent, cluster.delivered(leader).length]).toEqual([batches, 3]);
+});

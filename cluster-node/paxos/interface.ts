@@ -32,6 +32,8 @@ export interface CoreOptions {
    * DEFAULT_UNDECIDED_BYTES.
    */
   readonly maxUndecidedBytes?: number;
+  /** With a quorum within this round trip, a leader has only one small batch undecided at a time. Default: no member is near. */
+  readonly nearMs?: number;
   /** Byte limit on the values in one accept, promise page or catch-up page. */
   readonly maxBatchBytes: number;
   /** Decided and applied slots kept in memory for peers that are a little behind; 4096 when left out. */

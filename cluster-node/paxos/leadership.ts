@@ -1,8 +1,8 @@
 /**
  * Phase 2 of one ballot, seen from its leader. Proposals queue up while the previous batch is being written to this
  * node's disk, and are sent together as soon as it is durable (or was chosen without this node): the disk's speed sets
- * the batching interval. Sending and writing run in parallel; this node counts itself only for what is durable, like
- * every other acceptor.
+ * the batching interval. If a quorum is near, a small batch also waits for the decision of the previous one. Sending and
+ * writing run in parallel; this node counts itself only for what is durable, like every other acceptor.
  */
 
 import { digestOf } from '../basics/digest.ts';
@@ -24,6 +24,8 @@ import { MESSAGE_BYTES } from './send-window.ts';
 
 /** Maximum number of slots in one accept, whatever their size. */
 const MAX_BATCH_SLOTS = 2048;
+/** Below this size, a batch costs the nodes more for its messages and syncs than for its values. */
+const SMALL_BATCH_BYTES = 32 * 1024;
 
 interface Parts {
   readonly out: Outbox;
@@ -257,7 +259,17 @@ export class Leadership {
 
   #isBatchUnderWay(): boolean {
     const { out, log } = this.#parts;
-    return out.durableUpTo < this.#batchRecord && log.decidedUpTo < this.#proposedUpTo;
+    if (log.decidedUpTo >= this.#proposedUpTo) return false;
+    return out.durableUpTo < this.#batchRecord || this.#isWorthWaiting();
+  }
+
+  /** Near followers are still writing the previous batch, so the next one would only wait at their disks. */
+  #isWorthWaiting(): boolean {
+    const { out, peers, options } = this.#parts;
+    if (this.#gathered.length === 0 || this.#gatheredBytes >= SMALL_BATCH_BYTES) return false;
+    return this.#quorums.phase2(
+      (member) => peers.isPresent(member, out.nowMs) && (peers.get(member)?.latencyMs ?? 0) < (options.nearMs ?? 0),
+    );
   }
 
   /**

@@ -14,6 +14,7 @@ export function boundsOf(
     maxUndecidedSlots: isUnbounded ? Number.MAX_SAFE_INTEGER : mix.maxUndecidedSlots,
     maxUndecidedBytes: isUnbounded ? Number.MAX_SAFE_INTEGER : mix.maxUndecidedBytes,
     maxBatchBytes: sendsAll ? Number.MAX_SAFE_INTEGER : mix.maxBatchBytes,
+    nearMs: mix.nearMs,
     memorySlots: mix.memorySlots,
   };
 }

@@ -20,6 +20,7 @@ export interface Mix {
   readonly keys: number;
   readonly maxValueBytes: number;
   readonly maxBatchBytes: number;
+  readonly nearMs: number;
   readonly maxUndecidedSlots: number;
   readonly maxUndecidedBytes: number;
   readonly memorySlots: number;
@@ -84,5 +85,7 @@ export function drawMix(random: Random): Mix {
   };
   const pace = drawPace(random, mix.maxBatchBytes);
   const load = pace !== null && random.chance(0.3) ? HEAVY : {};
-  return { ...mix, ...load, pace, offersSnapshots: random.chance(0.4) };
+  // Not drawn either, for the same reason.
+  const nearMs = mix.fetchMsMean === 50 ? 10 : 0;
+  return { ...mix, ...load, pace, offersSnapshots: random.chance(0.4), nearMs };
 }
