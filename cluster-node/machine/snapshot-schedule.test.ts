@@ -59,5 +59,5 @@ test('only a small machine gets extra snapshots, the smaller the more', () => {
   const schedule = new SnapshotSchedule(defaultSnapshotRule);
   const extrasAt = (mib: number) =>
     Array.from({ length: 70 }, (_, at) => at).filter((at) => schedule.isExtraDue(at * 1024, mib * 2 ** 20));
-  expect([1, 30, 64, 65].map(extrasAt)).toEqual([[16, 32, 48, 64], [32, 64], [64], []]);
+  expect([1, 8, 16, 17].map(extrasAt)).toEqual([[16, 32, 48, 64], [32, 64], [64], []]);
 });

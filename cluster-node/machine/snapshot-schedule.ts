@@ -20,7 +20,7 @@ const MIN_SLOTS_BETWEEN = 128 * AGREED_SLOT_INTERVAL;
 const MIN_BYTES_BETWEEN = 256 * 1024 * 1024;
 
 /** Extra snapshots: their shortest and longest distance in slots, and what they may write for each slot. */
-const EXTRA = { minSlots: 16 * AGREED_SLOT_INTERVAL, maxSlots: 64 * AGREED_SLOT_INTERVAL, bytesPerSlot: 1024 };
+const EXTRA = { minSlots: 16 * AGREED_SLOT_INTERVAL, maxSlots: 64 * AGREED_SLOT_INTERVAL, bytesPerSlot: 256 };
 
 /** The same on all nodes of a cluster. */
 export interface SnapshotRule {
