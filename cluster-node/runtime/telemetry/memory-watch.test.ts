@@ -59,3 +59,20 @@ test('other processes lower the quota, but never stop a small store', () => {
   limits.takenBytes = 1200 * MIB;
   expect(isShortAt(70)).toBe(false);
 });
+
+test('the reported quota ignores small changes of the host while the store is far below it', () => {
+  const { watch, limits, isShortAt } = watching();
+  const quotaAt = ([taken = 0, stored = 0]: number[]) => {
+    limits.takenBytes = taken * MIB;
+    isShortAt(stored);
+    return Math.round((watch.quotaBytes ?? 0) / MIB);
+  };
+  expect(
+    [
+      [0, 10],
+      [50, 10],
+      [300, 10],
+      [310, 400],
+    ].map(quotaAt),
+  ).toEqual([700, 700, 490, 483]);
+});
