@@ -47,5 +47,13 @@ export const DISK_HANGS_AFTER_MS = 5000;
 /** A disk is slow if its median sync takes this long. A hard disk takes about 10 ms. */
 export const SLOW_SYNC_MS = 50;
 
+/** Clients hardly notice commits that are faster, however unusual they are. */
+export const NOTICED_COMMIT_MS = 500;
+
+/** A host gets a warning when it uses these shares of its CPUs, its memory and a disk. */
+export const BUSY_CPU_RATIO = 0.95;
+export const FULL_MEMORY_RATIO = 0.95;
+export const FULL_DISK_RATIO = 0.85;
+
 /** Certificates that expire sooner than this should be replaced. */
 export const RENEW_CERTIFICATES_BEFORE_MS = 30 * 86_400_000;

@@ -1,15 +1,12 @@
 /** The rows of the table of conditions that are about a cluster as a whole. */
 import type { BackupTrouble } from '../contract/backups.ts';
 import type { ClientFinding } from '../contract/client-service.ts';
-import { RENEW_CERTIFICATES_BEFORE_MS } from '../contract/conditions.ts';
+import { NOTICED_COMMIT_MS, RENEW_CERTIFICATES_BEFORE_MS } from '../contract/conditions.ts';
 import { BROKEN_AFTER_MS } from '../contract/probes.ts';
 import { listed } from '../contract/wording.ts';
 import { STALLED_MS } from './client-service.ts';
 import { clientHeadline, clientReason } from './client-words.ts';
 import { type Condition, nameIn, type Occurrence, ofCluster, quoted, type Situation, said } from './condition.ts';
-
-/** Clients hardly notice commits that are faster, however unusual they are. */
-const NOTICED_COMMIT_MS = 500;
 
 const PHASES = {
   installing: 'Being set up',
@@ -49,7 +46,7 @@ export const outages = {
         now.quorum.hasQuorum === false &&
         !now.phase &&
         now.quorum.working.length >= now.quorum.size &&
-        said(`${countIn(now)} work. Writes wait.`, `${countIn(now)} worked. Writes waited.`),
+        said(`${countIn(now)}. Writes wait.`, `${countIn(now, 'worked')}. Writes waited.`),
     ),
     says: ['has no leader', 'had no leader'],
     headline: 'Writes are waiting for a leader',
@@ -192,10 +189,7 @@ export const warnings = {
         now.voters.length >= 3 &&
         workingIn(now) === now.quorum.size &&
         !now.nodes.some(({ absence, memberSlot }) => absence === 'awaited' && now.voters.includes(memberSlot)) &&
-        said(
-          `${countIn(now)} work, and all of them are needed.`,
-          `${countIn(now)} worked, and all of them were needed.`,
-        ),
+        said(`${countIn(now)}, and all of them are needed.`, `${countIn(now, 'worked')}, and all of them were needed.`),
     ),
     health: 'warn',
     isSummary: true,
@@ -205,9 +199,7 @@ export const warnings = {
     ifPlanned: 'expected',
   },
   votersMissing: {
-    rule: ofCluster(
-      (now) => now.quorum.hasQuorum && workingIn(now) < now.voters.length && quoted(`${countIn(now)} work.`),
-    ),
+    rule: ofCluster((now) => now.quorum.hasQuorum && workingIn(now) < now.voters.length && quoted(`${countIn(now)}.`)),
     health: 'warn',
     isSummary: true,
     says: ['lacks a node', 'lacked a node'],
@@ -285,8 +277,9 @@ function workingIn({ quorum }: Situation): number {
   return quorum.working.length + quorum.vouchedFor.length;
 }
 
-function countIn(now: Situation): string {
-  return `${workingIn(now)} of ${now.voters.length} nodes`;
+function countIn(now: Situation, verb = workingIn(now) > 1 ? 'work' : 'works'): string {
+  const [working, voters] = [workingIn(now), now.voters.length];
+  return `${working === 0 ? 'No node' : voters === 1 ? 'Its only node' : `${working} of ${voters} nodes`} ${verb}`;
 }
 
 /** Why a cluster with a leader serves nobody. A leader that commits nothing is certain, however little else is known. */

@@ -1,4 +1,5 @@
 /** Judges what anybody on a host can read: space, CPU, arrays, memory errors and temperatures. */
+import { BUSY_CPU_RATIO, FULL_DISK_RATIO } from '../contract/conditions.ts';
 import type { Layer } from '../contract/devices.ts';
 import type { Hardware } from '../contract/hardware.ts';
 import type { DiskSample, HostSample } from '../contract/sample.ts';
@@ -32,7 +33,8 @@ export function spaceReasons(disk: Space): HostReason[] {
   const say = (level: 'warn' | 'bad', text: string, nextStep: string) => found.push({ level, subject, text, nextStep });
   const used = share(disk.totalBytes, disk.freeBytes);
   if (used !== null && used >= 0.97) say('bad', `${formatPercent(used)} of its space is used.`, FREE_SPACE);
-  else if (used !== null && used >= 0.85) say('warn', `${formatPercent(used)} of its space is used.`, FREE_SPACE);
+  else if (used !== null && used >= FULL_DISK_RATIO)
+    say('warn', `${formatPercent(used)} of its space is used.`, FREE_SPACE);
   const inodes = share(disk.inodesTotal, disk.inodesFree);
   if (inodes !== null && inodes >= 0.9)
     say(inodes >= 0.97 ? 'bad' : 'warn', `${formatPercent(inodes)} of its inodes are used.`, 'Remove unneeded files.');
@@ -45,7 +47,7 @@ export function cpuReasons(host: Pick<HostSample, 'cpuRatio' | 'cpuCount' | 'loa
   const waitingPercent = Math.round(host.pressure.cpu?.someAvg10 ?? 0);
   if (waitingPercent >= 60) return [{ ...reason, text: `Tasks wait for a CPU ${waitingPercent} % of the time.` }];
   const used = host.cpuRatio ?? 0;
-  const isFull = used >= 0.95 && (host.load1 ?? 0) >= host.cpuCount / 2;
+  const isFull = used >= BUSY_CPU_RATIO && (host.load1 ?? 0) >= host.cpuCount / 2;
   return isFull ? [{ ...reason, text: `${formatPercent(used)} of it is in use.` }] : [];
 }
 

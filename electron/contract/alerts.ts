@@ -154,7 +154,12 @@ export type AlertChange = z.infer<typeof alertChangeSchema>;
 const testedSchema = alertTestSchema.extend({ node: z.string() });
 export type AlertTested = z.infer<typeof testedSchema>;
 
+const alertRuleSchema = z.object({ kind: z.string(), severity: z.enum(['critical', 'warning']), text: z.string() });
+export type AlertRule = z.infer<typeof alertRuleSchema>;
+
 export const alertCalls = {
+  /** What nodes send an alert for. */
+  rules: call.output(z.array(alertRuleSchema)),
   /** Makes all changes at once. The nodes follow without a restart; no quorum is needed. */
   change: call
     .input(

@@ -7,7 +7,7 @@ import { formatBytes } from '../../cluster-node/contract/wording.ts';
 import { call } from './call.ts';
 import { explanationSchema } from './causes.ts';
 import { downsample } from './downsample.ts';
-import { faultPeriodSchema } from './history.ts';
+import { faultPeriodSchema, markSchema } from './history.ts';
 import { clusterPeriodSchema, happeningsSchema, momentSchema, periodJournalSchema } from './incidents.ts';
 import { decodeText } from './text-file.ts';
 
@@ -42,6 +42,7 @@ const bundleSchema = happeningsSchema
     keyNames: z.boolean(),
     replaceAddresses: z.boolean(),
     history: historySchema,
+    marks: z.array(markSchema).max(10_000).optional(),
     faults: z.array(faultPeriodSchema).max(10_000),
     journal: periodJournalSchema.shape.entries,
     /** The first explains the whole period, the others its incidents. */

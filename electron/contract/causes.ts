@@ -7,7 +7,7 @@ import { trafficSchema } from '../../cluster-node/contract/traffic.ts';
 import { clusterKeysViewSchema } from './certificates.ts';
 import { call } from './call.ts';
 import { faultPeriodSchema } from './history.ts';
-import { incidentSchema } from './incidents.ts';
+import { incidentSchema, momentSchema } from './incidents.ts';
 import { clusterIdSchema, hostIdSchema, nodeIdSchema } from './model.ts';
 import { remediesSchema } from './remedies.ts';
 
@@ -107,11 +107,30 @@ export const findingSchema = consideredSchema.extend({
   // Bundles of earlier releases lack the following fields.
   /** false: it happened in the period, but does not account for what the sentence is about. */
   explains: z.boolean().optional(),
+  /** An injected fault did this, so it is no further cause. */
+  isConsequence: z.boolean().optional(),
   /** What to do. */
   nextStep: z.string().optional(),
   remedies: remediesSchema,
 });
 export type Finding = z.infer<typeof findingSchema>;
+
+/** An explanation in the shape of a post-mortem. */
+const reportSchema = z.object({
+  /** At most twelve words. */
+  title: z.string(),
+  /** A few words each, for a table. */
+  effect: z.string(),
+  cause: z.string(),
+  figures: z.array(z.object({ label: z.string(), value: z.string(), note: z.string() })),
+  /** Oldest first, at most ten lines. */
+  timeline: z.array(
+    z.object({ atUnixMs: momentSchema, kind: z.enum(['cause', 'effect', 'event', 'recovery']), text: z.string() }),
+  ),
+  /** The series of the charts that prove it. */
+  series: z.array(z.string()),
+});
+export type Report = z.infer<typeof reportSchema>;
 
 export const explanationSchema = z.object({
   clusterId: clusterIdSchema,
@@ -119,6 +138,8 @@ export const explanationSchema = z.object({
   /** `quiet`: the records cover the period and show nothing wrong. `unknown`: they do not tell. */
   verdict: z.enum(['explained', 'quiet', 'unknown']),
   sentence: z.string(),
+  /** Missing for an empty period, and in bundles of earlier releases. */
+  report: reportSchema.optional(),
   /** What clients noticed; null: nothing, as far as recorded. */
   effect: evidenceSchema.nullable(),
   /** Most important first. */

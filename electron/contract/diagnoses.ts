@@ -5,6 +5,8 @@ import { remediesSchema } from './remedies.ts';
 
 export const healthSchema = z.object({
   level: z.enum(['ok', 'warn', 'bad', 'unknown']),
+  /** Set if a screen shows another level than scripts get: a cluster with `overload` is not green. */
+  shownLevel: z.enum(['warn']).optional(),
   /** Such as "Ready for writes." */
   headline: z.string(),
   /** How many nodes may fail, which are missing, and what else was found. */

@@ -3,7 +3,7 @@ import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
 import { call } from './call.ts';
 import { seriesKeySchema } from './metrics.ts';
-import { clusterIdSchema, faultIdSchema } from './model.ts';
+import { clusterIdSchema, faultIdSchema, faultViewSchema } from './model.ts';
 import { seriesBatchSchema } from './series.ts';
 
 export const historySourceSchema = z.enum(['own', 'prometheus']);
@@ -45,13 +45,20 @@ export const faultPeriodsQuestionSchema = z.object({
 });
 export type FaultPeriodsQuestion = z.infer<typeof faultPeriodsQuestionSchema>;
 
-/** When a fault was active. */
-export const faultPeriodSchema = z.object({
-  faultId: faultIdSchema,
+/** Something that charts name on their time axis. */
+export const markSchema = z.object({
   title: z.string(),
   fromUnixMs: z.number(),
-  /** null: it may still be active. */
+  /** null: it may still go on. */
   toUnixMs: z.number().nullable(),
+});
+export type Mark = z.infer<typeof markSchema>;
+
+/** When a fault was active. Bundles of earlier releases lack its kind and the nodes that held it. */
+export const faultPeriodSchema = markSchema.extend({
+  faultId: faultIdSchema,
+  kind: faultViewSchema.shape.kind.optional().catch(undefined),
+  nodeIds: z.array(z.string()).optional(),
 });
 export type FaultPeriod = z.infer<typeof faultPeriodSchema>;
 
@@ -96,6 +103,8 @@ export const historyCalls = {
   query: call.input(historyQuestionSchema).output(historyBatchSchema),
   /** The cluster's faults in a period, oldest first. They are kept for 14 days after their end. */
   faults: call.input(faultPeriodsQuestionSchema).output(z.array(faultPeriodSchema)),
+  /** The cluster's changes of the last 14 days, such as restores, replacements, upgrades and reboots. */
+  marks: call.input(z.object({ clusterId: clusterIdSchema })).output(z.array(markSchema)),
   /** Like `clusters.series`, but for any series. */
   live: call
     .input(

@@ -196,6 +196,10 @@ export const nodeViewSchema = z.object({
   isVouchedFor: z.boolean().optional(),
   /** How many decided slots it is behind the most advanced node. null: unknown. */
   behindSlots: z.number().int().nullable(),
+  /** Its last slot when the leader was sampled, and its lag without the slots that are on their way. Missing: unknown. */
+  position: z.object({ slot: z.number().int(), lagSlots: z.number().int() }).optional(),
+  /** Member slots of the peers that it heard at `observedAtUnixMs`. */
+  hears: z.array(z.number().int()).optional(),
   writesPerSecond: z.number().nullable(),
 });
 export type NodeView = z.infer<typeof nodeViewSchema>;
@@ -228,7 +232,7 @@ export const faultViewSchema = z.object({
   actsIn: layerSchema.optional(),
   /** Its nodes may serve no client at all. */
   shutsOutClients: z.boolean().optional(),
-  /** Such as "{node-1, node-2} | {node-3}, both ways", or the list of links. */
+  /** Such as "node-3 cut off from node-1 and node-2", or the list of links. */
   title: z.string(),
   injectedAtUnixMs: z.number(),
   /** When the nodes end it by themselves. */

@@ -3,6 +3,7 @@
  * Jepsen's nemeses and Ng et al., "Omni-Paxos: Breaking the Barriers of Partial Connectivity", 2023.
  */
 import type { Link } from '../../cluster-node/contract/fault.ts';
+import { listed } from '../../cluster-node/contract/wording.ts';
 
 /** All links between members of different groups, in both directions. Members without a group keep their links. */
 export function between(groups: readonly (readonly number[])[]): Link[] {
@@ -11,6 +12,20 @@ export function between(groups: readonly (readonly number[])[]): Link[] {
       at === otherAt ? [] : group.flatMap((from) => other.map((to) => ({ from, to }))),
     ),
   );
+}
+
+/** "node-3 cut off from node-1 and node-2". `isCut` false: the links between the groups are only impaired. */
+export function groupsTitle(groups: readonly (readonly string[])[], isCut = true): string {
+  const [smaller = [], larger = []] = groups.toSorted((a, b) => a.length - b.length);
+  if (groups.length === 2)
+    return isCut
+      ? `${listed(smaller)} cut off from ${listed(larger)}`
+      : `the links of ${listed(smaller)} with ${listed(larger)}`;
+  if (groups.every(({ length }) => length === 1)) return isCut ? 'each node cut off from all others' : 'all links';
+  const all = groups.map((group) => listed(group)).join('; ');
+  return isCut
+    ? `${groups.length} groups cut off from each other (${all})`
+    : `the links between ${groups.length} groups (${all})`;
 }
 
 /** Cuts one member off from all others. */

@@ -15,8 +15,7 @@ import {
   locationOf,
   s3StoreSchema,
 } from '../../cluster-node/contract/backups.ts';
-import { listed } from '../../cluster-node/contract/wording.ts';
-import { settingTexts } from './settings.ts';
+import { formatDuration, listed } from '../../cluster-node/contract/wording.ts';
 
 /** `everyMs` null: off. A field that is missing is unknown. */
 const scheduleSchema = z.object({ everyMs: z.number().nullish(), handling: handlingSchema.optional() });
@@ -100,20 +99,25 @@ export function showKeep({ hours, days, weeks }: Keep = DEFAULT_KEEP): string {
   return `${hours}h,${days}d,${weeks}w`;
 }
 
-/** Such as "kept 24h,7d,4w, encrypted, sent to /mnt/backups". */
+/** Such as "keeping 24 hourly, 7 daily and 4 weekly, encrypted, sent to /mnt/backups". */
 export function describeBackupSettings(settings: BackupSettings): string {
   return describeHandling(handlingOf(settings));
 }
 
-function describeHandling({ keep, isEncrypted, location }: Handling): string {
-  const where = location === null ? 'on the hosts only' : `sent to ${location}`;
-  return `kept ${showKeep(keep)}, ${isEncrypted ? 'encrypted' : 'not encrypted'}, ${where}`;
+function describeKeep({ hours, days, weeks }: Keep = DEFAULT_KEEP): string {
+  const kept = Object.entries({ hourly: hours, daily: days, weekly: weeks }).filter(([, count]) => count > 0);
+  return kept.length === 0 ? 'only the newest' : listed(kept.map(([age, count]) => `${count} ${age}`));
 }
 
-/** Such as "every 6h, kept 24h,7d,4w, encrypted, sent to /mnt/backups". */
+function describeHandling({ keep, isEncrypted, location }: Handling): string {
+  const where = location === null ? 'on the hosts only' : `sent to ${location}`;
+  return `keeping ${describeKeep(keep)}, ${isEncrypted ? 'encrypted' : 'not encrypted'}, ${where}`;
+}
+
+/** Such as "every 6 h, keeping 7 daily, encrypted, sent to /mnt/backups". */
 export function describeSchedule({ everyMs, handling }: Schedule): string {
   if (everyMs === null) return 'off';
-  const often = everyMs === undefined ? 'on' : `every ${settingTexts.backupEveryMs.show({ backupEveryMs: everyMs })}`;
+  const often = everyMs === undefined ? 'on' : `every ${formatDuration(everyMs)}`;
   return `${often}, ${handling ? describeHandling(handling) : 'with earlier settings'}`;
 }
 

@@ -57,6 +57,7 @@ import type { ObservedCluster } from './status/observed-cluster.ts';
 import type { StateFolder } from './store/state-folder.ts';
 import { glanceAt } from './telemetry/glances.ts';
 import { LeaderChanges } from './telemetry/leader-changes.ts';
+import { Marks } from './telemetry/marks.ts';
 import { Observations } from './telemetry/observations.ts';
 import { Timeline } from './telemetry/timeline.ts';
 
@@ -99,6 +100,7 @@ export function composeControl(outside: Outside) {
     observations,
     leaders,
     timeline,
+    marks: new Marks({ store, clock }),
     ledger,
     nodes: { agents, observations, leaders, clock, status: (clusterId) => clusterStatusOf(observed(clusterId)) },
     shipping: new Shipping({ resources, runtimes: new Runtimes(resources) }),

@@ -66,6 +66,7 @@ export class LiveFleet {
       }),
       operations.onChange((operation) => {
         timeline.takeOperation(operation);
+        this.#options.marks.takeOperation(operation);
         this.#noticeChange(operation);
         changed();
       }),
@@ -74,9 +75,14 @@ export class LiveFleet {
           observations.take(received);
           health.take(received);
           ledger.observe(received);
+          this.#options.marks.takeSample(received);
+          this.#options.history.takeIfLate(received, observations);
           changed();
         },
-        onNodeEvents: (received) => timeline.takeNodeEvents(received),
+        onNodeEvents: (received) => {
+          timeline.takeNodeEvents(received);
+          ledger.takeNodeEvents(received);
+        },
         onState: (hostId, state) => {
           timeline.takeAgentState(hostId, state);
           changed();
@@ -148,6 +154,7 @@ export class LiveFleet {
       leaders.forget(clusterId);
       timeline.forget(clusterId);
       ledger.forgetCluster(clusterId);
+      this.#options.marks.forgetCluster(clusterId);
     }
   }
 

@@ -33,6 +33,7 @@ const onlyInTheConsole: Readonly<Record<string, string>> = {
   'drills.grammar': 'completion in the editor',
   'drills.live': 'charts of a running drill; the command prints its steps',
   'history.faults': 'shades the charts',
+  'history.marks': 'labels the charts; the command line has the audit',
   'incidents.journal': 'the merged journal of a period; the command line has it in a bundle',
   'incidents.markRead': 'the bell',
   'incidents.takeNews': 'desktop notifications',

@@ -179,7 +179,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     const leader = before.leader!;
     const links = isolate(leader.memberSlot, [1, 2, 3]);
     const cut = await run({ kind: 'partition', clusterId, links, ttlMs: TTL_MS });
-    expect(cut.outcome).toMatch(/^Cut 4 links on 3 nodes \(.*both ways\); \d+ messages dropped already\.$/);
+    expect(cut.outcome).toMatch(/^Cut 4 links on 3 nodes \(node-\d cut off from .*\); \d+ messages dropped already\.$/);
     // Each host is sampled at a moment of its own within the second: who leads now may be seen before who follows, and who no longer leads.
     const split = await until(
       'the others work under a leader, and the one before knows that it does not lead',

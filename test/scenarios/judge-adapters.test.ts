@@ -9,7 +9,8 @@ import { type AlarmKind, stops } from '../../cluster-node/contract/alarms.ts';
 import { recordedSampleSchema } from '../../cluster-node/contract/recording.ts';
 import type { NodeSample } from '../../cluster-node/contract/sample.ts';
 import { probeFigure, type ServingReport, servingFigures } from '../../cluster-node/contract/serving.ts';
-import { type ConditionName, conditionNames, judge } from '../../cluster-node/judgement/judge.ts';
+import { type ConditionName, conditionNames, conditions, judge } from '../../cluster-node/judgement/judge.ts';
+import { isAlerted } from '../../electron/engine/alerts/rules.ts';
 import { node as recordingOf } from '../../electron/engine/causes/pure/records-under-test.ts';
 import type { NodeMoment } from '../../electron/engine/incidents/pure/node-player.ts';
 import { recordedEvidence } from '../../electron/engine/incidents/pure/recorded-evidence.ts';
@@ -234,4 +235,5 @@ it.each(conditionNames)('%s', (name) => {
     look({ ...plain, ...known?.(plain) }, example).findings.some(({ condition }) => condition === name) ? [] : observer,
   );
   expect(blind).toEqual(Object.keys(gaps));
+  expect(isAlerted(name)).toBe(conditions[name].incident !== undefined && !blind.includes('nodes'));
 });

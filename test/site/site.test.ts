@@ -93,7 +93,7 @@ describe.skipIf(obstacle !== null)(`a site behind a bastion (skipped: ${obstacle
     const { report } = await json<{ report: DrillReport }>(`drill report ${reports[0].operationId}`);
     expect(report).toMatchObject({ verdict: 'pass', figures: { lostWrites: 0, linearizable: true } });
     expect(report.clientWays).toEqual(NODES.map((node) => ({ node, way: 'ssh' })));
-    expect(report.faults.map(({ title }) => title)).toEqual([expect.stringContaining('{node-1, node-2}')]);
+    expect(report.faults.map(({ title }) => title)).toEqual([expect.stringContaining('node-1 and node-2')]);
   });
 
   it('is not changed by the same file again', async () => {

@@ -64,11 +64,16 @@ Slack and Mattermost show.`,
     },
   }),
   command('alert list [cluster]', {
-    about: 'show receivers, silences and the alerts that fire',
+    about: 'show receivers, silences, the alerts that fire, and the rules',
     async run(given, client) {
       const cluster = await observedCluster(client, given.cluster);
       const { alerts = { receivers: [], silences: [], firing: null } } = cluster;
-      printResult(given, { ...alerts, proxy: cluster.proxy }, () => describeAlerts(cluster));
+      const rules = await client.alerts.rules();
+      printResult(given, { ...alerts, proxy: cluster.proxy, rules }, () => [
+        describeAlerts(cluster),
+        '',
+        table(rules, { severity: (one) => one.severity, 'sent when': (one) => one.text }) ?? [],
+      ]);
     },
   }),
   command('alert test <cluster> [receiver]', {

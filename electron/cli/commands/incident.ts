@@ -10,6 +10,7 @@ import {
   periodAround,
   type Symptom,
 } from '../../contract/incidents.ts';
+import { findingsIn, markdownOf, reportIn } from '../../contract/post-mortem.ts';
 import { readDuration } from '../../contract/quantities.ts';
 import type { Columns } from '../../contract/tables.ts';
 import { formatTime, readTime } from '../../contract/times.ts';
@@ -19,10 +20,20 @@ import { command, group } from '../command.ts';
 import { type GlobalOptions, printResult, UsageError, withEngineAnew, withEngineToRead } from '../context.ts';
 import { findCluster } from '../find.ts';
 import { hintsFor } from '../hints.ts';
-import { type Lines, paragraphs } from '../lines.ts';
+import { indented, type Lines, paragraphs } from '../lines.ts';
 import { observedCluster, observedFleet } from '../observed.ts';
 import { accepted, clusterOption, milliseconds, periodOf, periodOptions, wholeNumber } from '../options.ts';
 import { table } from '../table.ts';
+
+const markdownOption = { '--markdown': 'as text for a ticket' } as const;
+type Form = GlobalOptions & { readonly markdown?: boolean | undefined };
+
+function refuseTwoForms({ markdown, json }: Form): void {
+  if (markdown && json) throw new UsageError('give either --markdown or --json');
+}
+
+const asMarkdown = (explanation: Explanation, cluster: string) =>
+  markdownOf(explanation, { cluster, timeZone: timeZone() });
 
 export const incidentCommands = [
   group('incident', 'list incidents, explain them, and share them as bundles'),
@@ -40,16 +51,19 @@ export const incidentCommands = [
   }),
   command('incident show <id>', {
     about: 'show its symptoms, cause, events, actions and notes',
+    options: markdownOption,
+    prepare: refuseTwoForms,
     run: (given, client) => show(client, given.id, given),
   }),
   command('incident explain', {
     about: 'explain what happened in a period, where and why',
-    options: { ...clusterOption, ...periodOptions('15m') },
+    options: { ...clusterOption, ...periodOptions('15m'), ...markdownOption },
+    prepare: refuseTwoForms,
     async run(given, client) {
       const period = periodOf(given);
-      const { clusterId } = await observedCluster(client, given.cluster);
+      const { clusterId, name } = await observedCluster(client, given.cluster);
       const explanation = await client.causes.explain({ clusterId, ...period, timeZone: timeZone() });
-      printResult(given, explanation, () => describe(explanation));
+      printResult(given, explanation, () => (given.markdown ? asMarkdown(explanation, name) : describe(explanation)));
     },
   }),
   command('incident note <text>', {
@@ -119,10 +133,15 @@ export async function findIncident(client: EngineClient, id: string) {
   return { incident, cluster, period };
 }
 
-async function show(client: EngineClient, id: string, options: GlobalOptions): Promise<void> {
+async function show(client: EngineClient, id: string, options: Form): Promise<void> {
   const { incident, cluster, period } = await findIncident(client, id);
   const isToRenew = cluster !== undefined && incident.kind === 'certificates' && incident.endedAtUnixMs === null;
   const explanation = period ? await client.causes.explain({ ...period, timeZone: timeZone() }) : null;
+  if (options.markdown) {
+    if (!explanation || !cluster)
+      throw new UsageError(`the nodes' records say nothing about incident ${id}. Leave out --markdown`);
+    return printResult(options, {}, () => asMarkdown(explanation, cluster.name));
+  }
   const { events = [], actions = [], notes = [] } = period ? await client.incidents.happenings(period) : {};
   printResult(options, { incident, explanation, events, actions, notes }, () =>
     paragraphs([
@@ -167,22 +186,41 @@ function chronicle({ events, actions, notes }: Pick<Happenings, 'events' | 'acti
     .map(([atUnixMs, text]) => `${formatTime(atUnixMs)}  ${text}`);
 }
 
-function describe({ sentence, causes, ruledOut, notKnown, remedies }: Explanation): Lines {
+function describe(explanation: Explanation): Lines {
+  const { sentence, ruledOut, notKnown, remedies } = explanation;
+  const { title, figures, timeline } = reportIn(explanation);
+  const { reasons, consequences, others, todo } = findingsIn(explanation);
   return paragraphs([
-    sentence,
-    ...section('Causes', causes.filter(({ explains }) => explains !== false).flatMap(causeLines)),
-    ...section('Also in this period', causes.filter(({ explains }) => explains === false).flatMap(causeLines)),
+    timeline.length === 0 ? sentence : title,
+    ...section('Not known', [...notKnown, ...hintsFor({ remedies })]),
+    ...section(
+      'Effect',
+      figures.map(({ label, value, note }) => `${label}: ${value}${note && ` (${note})`}`),
+    ),
+    ...section(
+      'Timeline',
+      timeline.map(({ atUnixMs, text }) => `${formatTime(atUnixMs)}  ${text}`),
+    ),
+    ...section('Causes', reasons.flatMap(causeLines)),
+    ...section('What the fault did', consequences.flatMap(causeLines)),
+    ...section('What to do', todo.flatMap(todoLines)),
+    ...section(
+      'Also in this period',
+      others.flatMap((one) => [...causeLines(one), ...indented(todoLines(one))]),
+    ),
     ...section(
       'Ruled out',
       ruledOut.map(({ title, text }) => `${title}: ${text}`),
     ),
-    ...section('Not known', [...notKnown, ...hintsFor({ remedies })]),
   ]);
 }
 
-function causeLines({ title, text, evidence, nextStep, remedies }: Finding): string[] {
-  const todo = nextStep === undefined ? [] : [`What to do: ${nextStep}`, ...hintsFor({ remedies })];
-  return [`${title}: ${text}`, ...[...evidence.map((one) => one.text), ...todo].map((line) => `  ${line}`)];
+function causeLines({ title, text, evidence }: Finding): string[] {
+  return [`${title}: ${text}`, ...indented(evidence.map((one) => one.text))];
+}
+
+function todoLines({ nextStep, remedies }: Finding): string[] {
+  return nextStep === undefined ? [] : [nextStep, ...hintsFor({ remedies })];
 }
 
 function section(title: string, lines: readonly string[]): Lines[] {

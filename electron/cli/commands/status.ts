@@ -230,9 +230,10 @@ function describeCluster(cluster: ClusterView): Lines {
     clientEndpointOf(node),
     conditionOf(node),
     node.sample === null ? null : formatBallot(node.sample.promised),
-    node.sample?.decidedUpTo ?? null,
-    node.sample?.appliedUpTo ?? null,
-    node.behindSlots,
+    node.position?.slot ?? node.sample?.decidedUpTo ?? null,
+    node.sample &&
+      (node.position?.slot ?? node.sample.decidedUpTo) - (node.sample.decidedUpTo - node.sample.appliedUpTo),
+    node.position?.lagSlots ?? node.behindSlots,
     reachedBy(cluster, node.memberSlot),
     ...keys.map((key) => labelOf(node, key) ?? null),
   ]);

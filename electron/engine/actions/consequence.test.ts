@@ -86,7 +86,7 @@ describe('refusals', () => {
       'no leader',
       { voters: 3, change: { 1: minority, 2: minority, 3: minority } },
       failover(2),
-      'There is no leader that could hand over. None of 3 nodes works, writes need 2. node-1, node-2 and node-3 are cut off from the quorum.',
+      'There is no leader that could hand over. None of the 3 nodes works, writes need 2. node-1, node-2 and node-3 are cut off from the quorum.',
     ],
     ['unknown member', { voters: 3 }, cut([{ from: 1, to: 9 }]), 'There is no member 1 → 9.'],
     ['link to itself', { voters: 3 }, cut([{ from: 1, to: 1 }]), 'A node cannot be cut off from itself.'],

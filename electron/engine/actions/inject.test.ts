@@ -165,7 +165,7 @@ describe('faults', () => {
 
   it('are held by every end and proved to bite, then healed by all', async () => {
     expect((await inject()).outcome).toBe(
-      'Cut 4 links on 3 nodes ({node-2, node-3} | {node-1}, both ways); 15 messages dropped already.',
+      'Cut 4 links on 3 nodes (node-1 cut off from node-2 and node-3); 15 messages dropped already.',
     );
     expect(port.ledger.get(faultId)).toMatchObject({ state: 'active', healsAtUnixMs: NOW + 30_000 });
     const healing = perform((run) => healFault(port, run, { clusterId, faultId }));
@@ -188,7 +188,7 @@ describe('faults', () => {
     nodes[0]!.behaviour = 'stopped';
     const injected = await inject();
     expect(injected.outcome).toBe(
-      'Cut 4 links on 2 nodes ({node-2, node-3} | {node-1}, both ways). It is not confirmed yet: nothing is sent on the cut links, since node-1 is stopped.',
+      'Cut 4 links on 2 nodes (node-1 cut off from node-2 and node-3). It is not confirmed yet: nothing is sent on the cut links, since node-1 is stopped.',
     );
     expect(injected.steps.at(-1)).toMatchObject({ state: 'unknown' });
     const healing = perform((run) => healEverything(port, run, { clusterId }));

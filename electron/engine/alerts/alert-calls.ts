@@ -9,6 +9,7 @@ import type { ProvisioningParts } from '../provision/rollout/rollout.ts';
 import { ignoresPartOf } from '../status/alerts.ts';
 import type { MemberStatus } from '../status/member-status.ts';
 import { alertSettings, receiverNamed } from './changes.ts';
+import { alertRules } from './rules.ts';
 
 const os = implement(alertCalls);
 /** A node waits longer for a mail server than a person does. */
@@ -17,6 +18,7 @@ const TEST_WITHIN_MS = 120_000;
 export function alertHandlers(parts: ProvisioningParts) {
   const { store, audit, nodes } = parts;
   return os.router({
+    rules: os.rules.handler(alertRules),
     change: os.change.handler(({ input: { why, ...order } }) => beginChange(parts, alertSettings, { order, why })),
     test: os.test.handler(async ({ input: { clusterId, receiver } }) => {
       const { name: cluster, duties } = store.cluster(clusterId);

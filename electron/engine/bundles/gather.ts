@@ -58,6 +58,9 @@ export async function gatherBundle(parts: BundleParts, request: BundleRequest): 
     ],
     history: figures.history,
     faults: facts.faults,
+    marks: parts.marks
+      .list(clusterId)
+      .filter((one) => one.fromUnixMs <= toUnixMs && (one.toUnixMs ?? toUnixMs) >= fromUnixMs),
     journal: journal.entries,
     explanations: explained
       .slice(0, MOST_EXPLANATIONS)

@@ -4,6 +4,7 @@ import type { HostContext } from '../hosts/context.ts';
 import type { HostReader } from '../port/host-port.ts';
 import type { History } from '../telemetry/history.ts';
 import type { LeaderChanges } from '../telemetry/leader-changes.ts';
+import type { Marks } from '../telemetry/marks.ts';
 import type { Observations } from '../telemetry/observations.ts';
 import type { Timeline } from '../telemetry/timeline.ts';
 import type { NodePort } from './node-port.ts';
@@ -14,6 +15,7 @@ export interface LiveContext extends HostContext {
   readonly observations: Observations;
   readonly leaders: LeaderChanges;
   readonly timeline: Timeline;
+  readonly marks: Marks;
   readonly ledger: FaultLedger;
   readonly nodes: NodePort;
 }

@@ -8,18 +8,20 @@ import type { AgentResult } from '../../../cluster-node/contract/agent.ts';
 import { type ActiveFault, type Fault, faultTitle } from '../../../cluster-node/contract/fault.ts';
 import type { FaultPeriod, FaultPeriodsQuestion } from '../../contract/history.ts';
 import type { Failure, FaultView } from '../../contract/model.ts';
-import type { ReceivedSample } from '../agents/agent-session.ts';
+import { type ReceivedNodeEvents, type ReceivedSample } from '../agents/agent-session.ts';
 import type { HostContext } from '../hosts/context.ts';
 import {
   type FaultNature,
   type KnownFault,
+  newFault,
   type NewFault,
   type NodeNews,
-  newFault,
+  type NodeTime,
   notInjected,
   recalledFault,
   settled,
   withNode,
+  withNodeTimes,
 } from './pure/fault-state.ts';
 
 const SHOWN_AFTER_END_MS = 3_600_000;
@@ -27,6 +29,8 @@ const SHOWN_AFTER_END_MS = 3_600_000;
 const RECORDED_MS = 14 * 24 * 3_600_000;
 /** For each cluster. */
 const ENDED_SHOWN = 50;
+/** The nodes' times are remembered for this many faults. */
+const TIMED_FAULTS = 200;
 /**
  * An observation only counts if it is this much newer than the last change, because clocks of two computers are never
  * exactly equal.
@@ -50,6 +54,8 @@ export class FaultLedger {
   readonly #options: LedgerOptions;
   readonly #faults = new Map<string, KnownFault>();
   readonly #busy = new Map<string, 'injecting' | 'healing'>();
+  /** Keyed by fault id. Events may come before their fault is known. */
+  readonly #times = new Map<string, readonly NodeTime[]>();
   /** Nodes that are being asked now, to avoid a second request. */
   readonly #asking = new Set<string>();
 
@@ -77,8 +83,10 @@ export class FaultLedger {
     return this.#options.store
       .listFaults(clusterId)
       .filter((view) => view.state !== 'notInjected')
-      .map(({ faultId, title, injectedAtUnixMs, endedAtUnixMs }) => ({
+      .map(({ faultId, kind, nodes, title, injectedAtUnixMs, endedAtUnixMs }) => ({
         faultId,
+        kind,
+        nodeIds: nodes.flatMap(({ nodeId, state }) => (state === 'failed' ? [] : nodeId)),
         title,
         fromUnixMs: injectedAtUnixMs,
         toUnixMs: endedAtUnixMs,
@@ -150,20 +158,26 @@ export class FaultLedger {
 
   /**
    * Records which faults a node and its host hold. If the list is complete, all other faults have ended on this node. A
-   * paused node cannot say what it holds.
+   * paused node cannot say what it holds. An answer says nothing about what has changed since `askedAtUnixMs`.
    */
-  noteHeld(nodeId: string, { faults, isComplete }: AgentResult<'listFaults'>): void {
+  noteHeld(
+    nodeId: string,
+    { faults, isComplete }: AgentResult<'listFaults'>,
+    askedAtUnixMs = Number.POSITIVE_INFINITY,
+  ): void {
+    const isNewer = (fault: KnownFault) => (fault.changedAtUnixMs.get(nodeId) ?? 0) > askedAtUnixMs;
     for (const active of faults) {
       const known = this.#faults.get(active.faultId);
+      if (known && (isNewer(known) || (known.view.endedAtUnixMs ?? 0) > askedAtUnixMs)) continue;
       if (!known || known.view.endedAtUnixMs !== null) this.#adopt(nodeId, active);
       else this.#retitle(known, nodeId, active);
-      this.note(active.faultId, { nodeId, state: 'active', active });
+      this.note(active.faultId, { nodeId, state: 'active', active, askedAtUnixMs });
     }
     if (!isComplete) return;
     const names = new Set(faults.map((active) => active.faultId));
     for (const fault of this.#faults.values()) {
       const node = fault.view.nodes.find((one) => one.nodeId === nodeId);
-      if (node && holds(node.state) && !names.has(fault.view.faultId))
+      if (node && holds(node.state) && !names.has(fault.view.faultId) && !isNewer(fault))
         this.note(fault.view.faultId, { nodeId, state: 'healed' });
     }
   }
@@ -181,13 +195,16 @@ export class FaultLedger {
     const member = this.#options.store.getMember(nodeId);
     if (!member) return;
     const members = this.#options.store.listMembers(member.clusterId);
+    const nowUnixMs = this.#options.clock();
+    // A fault that seemed to have ended keeps its beginning.
+    const beganAtUnixMs = this.get(active.faultId)?.injectedAtUnixMs ?? nowUnixMs;
     this.#put(
       newFault({
         ...this.#options.natureOf(active.fault, { nodeId, members }),
         faultId: active.faultId,
         clusterId: member.clusterId,
-        nowUnixMs: this.#options.clock(),
-        ttlMs: active.remainingMs,
+        nowUnixMs: beganAtUnixMs,
+        ttlMs: nowUnixMs - beganAtUnixMs + active.remainingMs,
         state: 'active',
       }),
     );
@@ -207,6 +224,17 @@ export class FaultLedger {
     }
   }
 
+  /** The nodes' events say when a fault began and ended, however late they arrive. */
+  takeNodeEvents({ nodeId, events }: ReceivedNodeEvents): void {
+    for (const { kind, faultId, atUnixMs } of events) {
+      if (faultId === undefined || (kind !== 'faultInjected' && kind !== 'faultEnded')) continue;
+      this.#times.set(faultId, [...(this.#times.get(faultId) ?? []), { nodeId, kind, atUnixMs }]);
+      const fault = this.#faults.get(faultId);
+      if (fault) this.#put(fault);
+    }
+    for (const faultId of [...this.#times.keys()].slice(0, -TIMED_FAULTS)) this.#times.delete(faultId);
+  }
+
   #forgetWhatIsGone(seen: { nodeId: string; held: readonly string[]; atUnixMs: number }): void {
     for (const fault of this.#faults.values()) {
       const node = fault.view.nodes.find((one) => one.nodeId === seen.nodeId);
@@ -220,8 +248,9 @@ export class FaultLedger {
   async #ask(hostId: string, nodeId: string): Promise<void> {
     if (this.#asking.has(nodeId)) return;
     this.#asking.add(nodeId);
+    const askedAtUnixMs = this.#options.clock();
     try {
-      this.noteHeld(nodeId, await this.#options.agents.call(hostId, 'listFaults', { nodeId }));
+      this.noteHeld(nodeId, await this.#options.agents.call(hostId, 'listFaults', { nodeId }), askedAtUnixMs);
     } catch (error) {
       this.#options.log.debug({ node: nodeId, err: error }, 'faults not listed');
     } finally {
@@ -272,8 +301,9 @@ export class FaultLedger {
   }
 
   #put(fault: KnownFault): void {
-    this.#faults.set(fault.view.faultId, fault);
-    this.#options.store.putFault(fault.view);
+    const view = withNodeTimes(fault, this.#times.get(fault.view.faultId) ?? []);
+    this.#faults.set(view.faultId, { ...fault, view });
+    this.#options.store.putFault(view);
   }
 
   #tell(faultId: string, what: string): void {

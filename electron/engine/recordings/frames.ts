@@ -15,6 +15,7 @@ interface Seen {
 const SHORT_PAUSE_MS = 300;
 /** A sample is stamped a moment after its period has ended. */
 const STAMP_MS = 20;
+const BLIP_MS = 2000;
 const LONGEST_RUN_MS = 20_000;
 
 /** Oldest first: one frame a second from `secondsFromUnixMs` on, and one in ten seconds before that. */
@@ -31,6 +32,11 @@ export function* framesOf(
         moments.set(atUnixMs, seen.set(node.nodeId, worseOf(seen.get(node.nodeId), { node, sample })));
       }
   const isWhole = nodes.every(({ problem }) => problem === null);
+  let ledAtUnixMs = 0;
+  // A cluster that is being created has no outage.
+  let isBorn = !nodes.every(
+    ({ samples, events: [first] }) => samples.length === 0 || (first?.kind === 'runBegan' && !first.lastRun),
+  );
   for (const [atUnixMs, byNode] of [...moments].sort(([a], [b]) => a - b)) {
     const seen = [...byNode.values()];
     const frame = new Frame(atUnixMs);
@@ -39,7 +45,12 @@ export function* framesOf(
       seen.map(({ node, sample }) => [node.hostId, sample]),
     ))
       frame.put(hostId, { cpuRatio, load1, memoryUsedRatio, diskUsedRatio });
-    frame.put(clusterId, clusterFigures(seen, voters, isWhole));
+    // Busy nodes miss a second now and then, and the one that is left may be cut off.
+    const isBlip = seen.length <= voters.length / 2 && atUnixMs - ledAtUnixMs <= BLIP_MS;
+    const figures = clusterFigures(seen, voters, isWhole && !isBlip);
+    if (figures.leader) ledAtUnixMs = atUnixMs;
+    isBorn ||= Boolean(figures.leader);
+    if (isBorn) frame.put(clusterId, figures);
     yield frame;
   }
 }

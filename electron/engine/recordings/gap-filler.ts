@@ -2,7 +2,9 @@
  * Fills gaps in the history and the timeline from the nodes' flight records. The console's own observations are kept.
  */
 import * as z from 'zod';
+import type { ReceivedSample } from '../agents/agent-session.ts';
 import type { LiveContext } from '../changes/context.ts';
+import { RECENT_MS } from '../telemetry/figures.ts';
 import { HISTORY_SECONDS } from '../telemetry/history.ts';
 import { framesOf } from './frames.ts';
 import { tellMissedEvents } from './missed-events.ts';
@@ -25,7 +27,7 @@ export class GapFiller {
   readonly #parts: LiveContext;
   /** For each host id, the latest period in which its samples came without a gap. */
   readonly #watched = new Map<string, { readonly fromUnixMs: number; toUnixMs: number }>();
-  readonly #due = new Map<string, NodeJS.Timeout>();
+  readonly #due = new Map<string, { readonly timer: NodeJS.Timeout; readonly sinceMs: number }>();
   readonly #tidying = setInterval(() => this.#tidy(), TIDY_MS).unref();
   /** One cluster at a time, which bounds the memory. */
   #queue: Promise<void> = Promise.resolve();
@@ -34,7 +36,7 @@ export class GapFiller {
   constructor(parts: LiveContext) {
     this.#parts = parts;
     parts.agents.listen({
-      onSample: ({ hostId }) => this.#onSample(hostId),
+      onSample: (received) => this.#onSample(received),
       onNodeEvents: () => {},
       onState: () => {},
     });
@@ -53,14 +55,18 @@ export class GapFiller {
   stop(): void {
     this.#tidy();
     this.#isStopped = true;
-    for (const timer of [this.#tidying, ...this.#due.values()]) clearTimeout(timer);
+    clearInterval(this.#tidying);
+    for (const { timer } of this.#due.values()) clearTimeout(timer);
   }
 
-  #onSample(hostId: string): void {
+  #onSample({ hostId, atUnixMs, sample }: ReceivedSample): void {
     const { store, clock } = this.#parts;
     const watched = this.#watched.get(hostId);
-    if (watched !== undefined && clock() - watched.toUnixMs < GAP_MS) watched.toUnixMs = clock();
-    else if (!this.#isStopped) {
+    if (watched !== undefined && clock() - watched.toUnixMs < GAP_MS) {
+      // A node that is too busy to answer still writes its record.
+      const isWhole = sample.nodes.every(({ service, node }) => node !== null || service.state !== 'running');
+      if (isWhole && clock() - atUnixMs <= RECENT_MS) watched.toUnixMs = clock();
+    } else if (!this.#isStopped) {
       for (const { clusterId } of store.listMembersOnHost(hostId)) {
         if (watched !== undefined) this.#noteWatched(clusterId);
         this.#fillSoon(clusterId);
@@ -70,8 +76,12 @@ export class GapFiller {
   }
 
   #fillSoon(clusterId: string): void {
-    clearTimeout(this.#due.get(clusterId));
-    this.#due.set(clusterId, setTimeout(() => void this.fill(clusterId), SETTLE_MS).unref());
+    const { timer, sinceMs = performance.now() } = this.#due.get(clusterId) ?? {};
+    // Busy hosts have one gap after another, which must not put the filling off for ever.
+    if (performance.now() - sinceMs > GAP_MS) return;
+    clearTimeout(timer);
+    const fill = () => void this.fill(clusterId).then(() => this.#due.delete(clusterId));
+    this.#due.set(clusterId, { timer: setTimeout(fill, SETTLE_MS).unref(), sinceMs });
   }
 
   /** Saves how far the console has watched, and tries again where a record could not be read. */

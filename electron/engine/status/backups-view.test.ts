@@ -34,7 +34,7 @@ it('shows what each node does, and apart from it what is only wanted', () => {
   expect(backupsViewOf(statusOf(hourly, asWanted, asWanted)).notApplied).toBeUndefined();
   const behind = statusOf(hourly, { everyMs: 6 * HOUR_MS, handling: handlingOf() }, undefined);
   expect(describeInEffect(backupsViewOf(behind))).toBe(
-    'every 6h, kept 24h,7d,4w, not encrypted, on the hosts only (node-1); off (node-2)',
+    'every 6 h, keeping 24 hourly, 7 daily and 4 weekly, not encrypted, on the hosts only (node-1); off (node-2)',
   );
   expect(backupsViewOf(behind).notApplied).toEqual(asWanted);
   expect(sayFateOfBackups(behind).join()).toContain('no node sends any there');

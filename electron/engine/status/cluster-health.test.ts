@@ -102,7 +102,7 @@ const table: [string, Example, string, string, string][] = [
     { voters: 3, change: { 1: minority, 2: minority, 3: minority } },
     'bad',
     'Writes have stopped: all 3 nodes are cut off from the others.',
-    'None of 3 nodes works, writes need 2. node-1, node-2 and node-3 are cut off from the quorum.',
+    'None of the 3 nodes works, writes need 2. node-1, node-2 and node-3 are cut off from the quorum.',
   ],
   [
     'one frozen',
@@ -187,7 +187,7 @@ const table: [string, Example, string, string, string][] = [
     { voters: 5, change: { 1: lost, 4: stray, 5: minority } },
     'unknown',
     'The state is unknown: this console sees too few nodes.',
-    'This console sees 2 of 5 nodes work, writes need 3. node-1 is not reporting: state unknown. node-4 does not follow the leader. node-5 is cut off from the quorum.',
+    'This console sees 2 of 5 nodes working, writes need 3. node-1 is not reporting: state unknown. node-4 does not follow the leader. node-5 is cut off from the quorum.',
   ],
   [
     'the others are no members yet',
@@ -357,11 +357,12 @@ it.each(['puts are refused, and this node votes for nothing', 'in other words'])
   },
 );
 
-it('names a host that is short of CPU, and changes nothing else', () => {
+it('names a host that is short of CPU, and changes nothing for scripts', () => {
   const well = healthOf(clusterStatusOf(observedExample({ voters: 3 })));
   expect(well.overload).toBeUndefined();
   expect(healthOf(clusterStatusOf(observedExample({ voters: 3, change: { 2: { isHostBusy: true } } })))).toEqual({
     ...well,
+    shownLevel: 'warn',
     overload: {
       text: 'host-2 is short of CPU.',
       nextStep: 'See what uses the CPU of host-2.',

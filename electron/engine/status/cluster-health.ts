@@ -28,13 +28,15 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
   if (clients === null && level === 'bad') remedies.push({ kind: 'readRunbook', runbook: 'no-quorum' });
   if (findings.some(({ condition }) => conditions[condition].incident?.[0] === 'certificates'))
     remedies.unshift(wayToRenew(status.cluster.name, status.keys));
+  const busy = overloadIn(findings, status);
   return {
     level,
+    ...(level === 'ok' && busy.overload && { shownLevel: 'warn' }),
     headline: headlineOf(verdict, 'Ready for writes'),
     detail: points.join(' '),
     points,
     ...remediesOf([{ remedies }]),
-    ...overloadIn(findings, status),
+    ...busy,
   };
 }
 

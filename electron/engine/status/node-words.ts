@@ -31,10 +31,14 @@ function margin(status: ClusterStatus): string {
   const working = [...status.working, ...status.vouchedFor];
   const spare = working.length - quorumSize;
   const need = `writes need ${quorumSize}`;
-  const nodes = `of ${voters.length} ${voters.length === 1 ? 'node' : 'nodes'}`;
+  const nodes = `of ${voters.length} nodes`;
   if (verdictOf(status).situation.quorum.hasQuorum === null)
-    return `This console sees ${working.length} ${nodes} work, ${need}.`;
-  if (working.length === 0) return `None ${nodes} works, ${need}.`;
+    return voters.length === 1
+      ? 'This console does not see its only node work.'
+      : `This console sees ${working.length} ${nodes} working, ${need}.`;
+  if (voters.length === 1)
+    return working.length === 0 ? 'Its only node does not work.' : 'Its only node works; tolerates 0.';
+  if (working.length === 0) return `None of the ${voters.length} nodes works, ${need}.`;
   const verb = working.length === 1 ? 'works' : 'work';
   const voting = members.filter((member) => member.standing === 'voter' && votes(member));
   // Several groups may be equally large, so none of them is the one that works.

@@ -19,6 +19,7 @@ import {
   headOf,
   writesPerSecondOf,
 } from './cluster-status.ts';
+import { heardBy, positionOf } from './log-position.ts';
 import type { MemberStatus } from './member-status.ts';
 import { diagnosesOf } from './diagnoses.ts';
 import { leaderSiteOf } from './leader-site.ts';
@@ -204,6 +205,8 @@ function nodeView(member: MemberStatus, status: ClusterStatus): NodeView {
     lastKnown: lastKnownOf(member),
     condition: shownCondition(member, status),
     ...(status.vouchedFor.includes(member.memberSlot) && { isVouchedFor: true }),
+    ...(member.sample && { position: positionOf(member, status) }),
+    hears: heardBy(member, status),
     behindSlots: behindOf(member, status),
     writesPerSecond: member.sample ? (member.observation?.writesPerSecond ?? null) : null,
   };

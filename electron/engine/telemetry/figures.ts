@@ -1,11 +1,14 @@
 /** Collects the figures of one second for history. Old observations are left out, which makes a gap. */
+import { clientStates } from '../../../cluster-node/contract/client-service.ts';
 import type { DiskSample, HostSample, NodeSample } from '../../../cluster-node/contract/sample.ts';
-import { diskSubject } from '../../contract/metrics.ts';
+import { diskSubject, subjectKindOf } from '../../contract/metrics.ts';
+import type { ReceivedSample } from '../agents/agent-session.ts';
 import { clientsFigure } from '../status/clients-view.ts';
 import { clusterStatusOf, isServing, writesPerSecondOf } from '../status/cluster-status.ts';
-import type { ObservedCluster } from '../status/observed-cluster.ts';
+import { type NodeObservation, type ObservedCluster } from '../status/observed-cluster.ts';
 import type { HostObservation } from '../status/views.ts';
 import { clusterRatesOf } from './client-rates.ts';
+import type { Observations } from './observations.ts';
 import { Frame } from './rings/frame.ts';
 
 /** Maximum age of an observation that is recorded, in milliseconds. */
@@ -28,6 +31,22 @@ export function figuresOf(atUnixMs: number, moment: Moment): Frame {
       putHost(frame, { hostId, observation, besides: moment.besides(hostId) });
   for (const observed of moment.observedClusters) putCluster(frame, observed, atUnixMs);
   return frame;
+}
+
+/** The figures of one host and its nodes, at the second of their sample. */
+export function figuresOfSample(
+  { hostId, sample, atUnixMs }: ReceivedSample,
+  observations: Pick<Observations, 'node'>,
+): Frame {
+  const frame = new Frame(atUnixMs);
+  putHost(frame, { hostId, observation: { sample: sample.host, observedAtUnixMs: atUnixMs }, besides: {} });
+  for (const { node } of sample.nodes)
+    if (node && subjectKindOf(node.nodeId) === 'node') putNode(frame, node, observations.node(node.nodeId));
+  return frame;
+}
+
+function putNode(frame: Frame, sample: NodeSample, rates: NodeObservation | null): void {
+  frame.put(sample.nodeId, { ...nodeFigures(sample), ...rates?.clientRates, writesPerSecond: rates?.writesPerSecond });
 }
 
 function putHost(
@@ -90,12 +109,10 @@ function putCluster(frame: Frame, observed: ObservedCluster, atUnixMs: number): 
   const status = clusterStatusOf(observed);
   for (const { observation, sample } of status.members) {
     if (sample && observation && atUnixMs - observation.observedAtUnixMs <= RECENT_MS)
-      frame.put(sample.nodeId, {
-        ...nodeFigures(sample),
-        ...observation.clientRates,
-        writesPerSecond: observation.writesPerSecond,
-      });
+      putNode(frame, sample, observation);
   }
+  // A cluster that is being created has no outage.
+  if (status.isNew && clientStates[clientsFigure(status) ?? -1] !== 'served') return;
   frame.put(observed.cluster.clusterId, {
     ...clusterRatesOf(
       status.members.flatMap(({ sample, observation }) => (sample ? [observation?.clientRates ?? null] : [])),

@@ -8,11 +8,13 @@ import {
   historyStatus,
   setPrometheus,
 } from './history-answers.ts';
+import type { Marks } from './marks.ts';
 import { liveSeries } from './series.ts';
 
 const os = implement(historyCalls);
 
 export interface HistoryCallParts extends HistoryParts {
+  readonly marks: Marks;
   readonly historyPath: string;
   readonly recordedFaults: (question: FaultPeriodsQuestion) => FaultPeriod[];
 }
@@ -23,6 +25,7 @@ export function historyHandlers(parts: HistoryCallParts) {
     catalogue: os.catalogue.handler(() => historyCatalogue(parts)),
     query: os.query.handler(({ input }) => answerHistory(parts, input)),
     faults: os.faults.handler(({ input }) => recordedFaults(input)),
+    marks: os.marks.handler(({ input }) => parts.marks.list(input.clusterId)),
     live: os.live.handler(({ input, signal }) => liveSeries({ history, ...input, signal })),
     export: os.export.handler(({ input }) => exportHistory(parts, input)),
     status: os.status.handler(() => historyStatus(parts, historyPath)),

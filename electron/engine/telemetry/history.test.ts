@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { SeriesBatch } from '../../contract/series.ts';
 import { NOW, nodeIdOf, observedExample } from '../status/observed-example.ts';
 import { History } from './history.ts';
+import { Frame } from './rings/frame.ts';
 import { liveSeries } from './series.ts';
 import type { HistoryStore } from './store/history-store.ts';
 
@@ -79,4 +80,29 @@ describe('history', () => {
       notice: expect.stringContaining('disk I/O error'),
     });
   });
+});
+
+it('puts a late sample at its own second', () => {
+  const history = new History();
+  for (const second of [0, 1, 2, 3]) record(history, second, 9000);
+  const observation = observedExample({ voters: 3 }).observations.get(nodeIdOf(2));
+  const sample = { host: { disks: [], pressure: {} }, nodes: [{ node: observation?.sample }] };
+  history.takeIfLate({ hostId: 'h-00000002', atUnixMs: NOW + 1000, sample } as never, { node: () => null });
+  record(history, 4, 9000);
+  expect(Object.values(history.rings.columns([`${nodeIdOf(2)}/decidedUpTo`], 5).series)).toEqual([
+    [null, 1000, null, null, null],
+  ]);
+});
+
+it("fills the unknown figures of a cluster's second, and keeps the known ones", async () => {
+  const history = new History();
+  const [seen, recorded] = [new Frame(NOW), new Frame(NOW)];
+  seen.put(cluster, { leader: 1 });
+  recorded.put(cluster, { leader: 2, clientService: 2 });
+  history.append(seen);
+  await history.fill([recorded].values());
+  expect(Object.values(history.rings.columns([`${cluster}/leader`, `${cluster}/clientService`], 1).series)).toEqual([
+    [1],
+    [2],
+  ]);
 });

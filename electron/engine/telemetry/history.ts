@@ -2,9 +2,11 @@
  * Records history. Once a second, on the whole second of the engine's clock, it writes the latest observation of each
  * host and node to memory, and to the history file if there is one. Observations may be two sample intervals old,
  * because each host sends its samples at different moments. With one interval, small delays would leave gaps. Older
- * observations are a gap.
+ * observations are a gap, until a late sample or a flight record fills it.
  */
-import { figuresOf, type Moment } from './figures.ts';
+import type { ReceivedSample } from '../agents/agent-session.ts';
+import { figuresOf, figuresOfSample, type Moment, RECENT_MS } from './figures.ts';
+import type { Observations } from './observations.ts';
 import type { Frame } from './rings/frame.ts';
 import { Rings } from './rings/rings.ts';
 import type { HistoryStore } from './store/history-store.ts';
@@ -13,6 +15,8 @@ import type { HistoryStore } from './store/history-store.ts';
 export const HISTORY_SECONDS = 3600;
 /** Gaps are filled in chunks of this length, so that current samples can be written in between. */
 const FILLED_AT_ONCE_MS = 5 * 60_000;
+/** Late samples are added at most this often, because each time the charts get their whole period again. */
+const LATE_FILL_MS = 2500;
 
 export class History {
   readonly rings = new Rings(HISTORY_SECONDS);
@@ -20,6 +24,8 @@ export class History {
   readonly store: HistoryStore | null;
   readonly #listeners = new Set<() => void>();
   #late = 0;
+  readonly #lateFrames: Frame[] = [];
+  #lateFilledAtUnixMs = 0;
   /** Counts the changes to past seconds in memory. */
   fills = 0;
 
@@ -30,6 +36,16 @@ export class History {
   /** Records one second. `atUnixMs` is rounded down to a whole second. */
   record(atUnixMs: number, moment: Moment): void {
     this.append(figuresOf(atUnixMs, moment));
+    if (this.#lateFrames.length === 0 || Math.abs(atUnixMs - this.#lateFilledAtUnixMs) < LATE_FILL_MS) return;
+    this.#lateFilledAtUnixMs = atUnixMs;
+    // The store's status reports a file that cannot be written.
+    this.fill(this.#lateFrames.splice(0).sort((a, b) => a.atUnixMs - b.atUnixMs)).catch(() => {});
+  }
+
+  /** Keeps a sample whose second has been recorded without it. `observations` must have taken it. */
+  takeIfLate(received: ReceivedSample, observations: Pick<Observations, 'node'>): void {
+    if (received.atUnixMs < (this.rings.headUnixMs ?? 0) - RECENT_MS / 2)
+      this.#lateFrames.push(figuresOfSample(received, observations));
   }
 
   append(frame: Frame): void {

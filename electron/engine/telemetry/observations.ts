@@ -103,10 +103,8 @@ export class Observations {
     capturedAtUnixMs: number,
   ): Pick<NodeObservation, 'writesPerSecond' | 'clientRates'> {
     const before = this.#counters.get(nodeId) ?? null;
-    if (node === null) {
-      this.#counters.delete(nodeId);
-      return { writesPerSecond: null };
-    }
+    // The counters stay, so that the next rate covers this gap.
+    if (node === null) return { writesPerSecond: null };
     const life = `${node.pid}/${node.startedAtUnixMs}`;
     const now = { life, total: node.writesTotal, atUnixMs: capturedAtUnixMs, clients: node.clients };
     this.#counters.set(nodeId, now);

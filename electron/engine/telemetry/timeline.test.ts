@@ -1,20 +1,16 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import type { NodeEvent } from '../../../cluster-node/contract/admin.ts';
 import { ballotOf } from '../../../cluster-node/contract/ballot.ts';
 import type { Operation } from '../../contract/model.ts';
-import { NOW, nodeIdOf, observedExample } from '../status/observed-example.ts';
-import { asFounder } from '../store/records.ts';
-import { FleetStore } from '../store/store.ts';
+import { NOW, nodeIdOf } from '../status/observed-example.ts';
+import { storeWithCluster } from '../store/store-under-test.ts';
+import type { FleetStore } from '../store/store.ts';
 import { LeaderChanges } from './leader-changes.ts';
 import { Timeline } from './timeline.ts';
 
 const clusterId = 'c-00000001';
 
 describe('the timeline', () => {
-  let dir: string;
   let store: FleetStore;
   let leaders: LeaderChanges;
   let timeline: Timeline;
@@ -26,42 +22,10 @@ describe('the timeline', () => {
     timeline = new Timeline({ store, leaders });
   };
   beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'synod-timeline-'));
     now = NOW;
     sequence = 0;
-    store = new FleetStore({ path: join(dir, 'fleet.db'), clock: () => now });
-    const { cluster, members } = observedExample({ voters: 3 });
-    for (const { hostId, address } of members)
-      store.putHost({
-        hostId,
-        name: `host-${hostId.at(-1)}`,
-        address,
-        port: 22,
-        user: 'ops',
-        auth: { kind: 'default' },
-        alias: null,
-        via: null,
-        transport: 'builtin',
-        origin: 'operator',
-        addedAtUnixMs: NOW,
-        facts: null,
-        place: null,
-      });
-    store.putCluster({
-      ...cluster,
-      runtimeVersion: '1',
-      releaseVersion: '1',
-      place: 'home',
-      founders: [],
-      beginnings: [],
-      order: undefined,
-    });
-    for (const member of members) store.putMember({ ...member, clusterId, dataFolder: null, ...asFounder });
+    store = storeWithCluster(() => now);
     begin();
-  });
-  afterEach(() => {
-    store.close();
-    rmSync(dir, { recursive: true });
   });
 
   const event = (kind: NodeEvent['kind'], at: Partial<NodeEvent> = {}): NodeEvent => ({

@@ -4,8 +4,8 @@ import { faultSettings, faultTtl, type SettingName } from '../../../cluster-node
 import type { PlaceName } from '../../../cluster-node/contract/host-layout.ts';
 import { formatDuration, formatPercent } from '../../../cluster-node/contract/wording.ts';
 import type { Period } from '../../contract/period.ts';
+import type { Named } from '../causes/pure/cause.ts';
 import { leadersIn } from '../causes/pure/effect.ts';
-import type { Named } from '../causes/pure/explain.ts';
 import type { IndexedFacts } from '../causes/pure/facts.ts';
 import { endingAt, lengthOf, periodOf } from '../causes/pure/periods.ts';
 import { cutsOf, linksAround } from './cuts.ts';

@@ -52,7 +52,7 @@ export function outcomeOf({ explanation, truths, isOngoing }: Evidence): 'explai
     if (isEverywhere(name)) return found.length > 0;
     return named.size === wanted.length && wanted.every((nodeId) => named.has(nodeId));
   };
-  const reasons = causes.filter(({ explains }) => explains);
+  const reasons = causes.filter(({ explains, isConsequence }) => explains || isConsequence);
   const isTrue = ({ cause }: Finding) => truths.some((truth) => (truth.cause ?? cause) === cause);
   if (reasons.length > 0 && !reasons.some(isTrue)) return 'unknown';
   if (isOngoing && (effect?.toUnixMs ?? 0) < toUnixMs - LAG_MS) return 'unknown';

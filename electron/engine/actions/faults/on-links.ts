@@ -71,7 +71,7 @@ function sendersOf(status: ClusterStatus, { links }: Order) {
 }
 
 function natureOf(fault: FaultOf<Kind>, members: FoundAt['members']): FaultNature {
-  const title = `${partitionTitle(fault.links, members)} (${faultName(fault.kind)}, ${described(fault).figures(fault)})`;
+  const title = `${partitionTitle(fault.links, members, false)} (${faultName(fault.kind)}, ${described(fault).figures(fault)})`;
   return { kind: fault.kind, links: [], pausesNodes: false, impairs: impairmentOf(fault), title };
 }
 

@@ -52,7 +52,7 @@ function natureOf(fault: FaultOf<Kind>, members: FoundAt['members']): FaultNatur
   const lost = described(fault).loses(fault);
   const effect =
     lost === 'all' ? { links: bothWays(links) } : { links: [], impairs: { links, delayMs: 0, lossRatio: lost } };
-  const title = `${partitionTitle(links, members)} (${summaryOf(fault, 'kernel')})`;
+  const title = `${partitionTitle(links, members, false)} (${summaryOf(fault, 'kernel')})`;
   return { kind, pausesNodes: false, title, actsIn: 'kernel', ...effect };
 }
 

@@ -1,6 +1,7 @@
 /** The interface of a cause. Each cause is one file in rules/ and one line in registry.ts. */
 import type { Link } from '../../../../cluster-node/contract/fault.ts';
 import type { Evidence, Facts } from '../../../contract/causes.ts';
+import type { FaultPeriod } from '../../../contract/history.ts';
 import type { metrics } from '../../../contract/metrics.ts';
 import type { Period } from '../../../contract/period.ts';
 import type { Advice } from '../../status/advice.ts';
@@ -42,6 +43,10 @@ export interface Found extends Period {
   readonly remark?: string | undefined;
   readonly evidence: readonly Evidence[];
   readonly strength?: Strength;
+  /** It is an injected fault. */
+  readonly fault?: Pick<FaultPeriod, 'kind' | 'nodeIds'>;
+  /** More exact than the cause's `brief`, the longest first. */
+  readonly briefs?: readonly string[];
   /** What to do, with at least one remedy. The remedies need not name the cluster. */
   readonly advice: Advice;
   /** What it did to clients, if that does not show in the progress of the log: "Puts were refused". */
@@ -54,6 +59,8 @@ export interface Found extends Period {
 
 export interface Cause {
   readonly title: string;
+  /** At most six words for the title of an incident. `nodes`: "node-1", or "3 nodes". */
+  readonly brief: (nodes: string) => string;
   /** Worth reporting, but does not explain why writes were affected. It may still explain its own `harm`. */
   readonly explainsNothing?: true;
   /** The console knows of it, so it can be ruled out without the nodes' records. */
@@ -65,6 +72,8 @@ export interface Cause {
   /** A sentence that rules the cause out if nothing was found. null: it was not measured. */
   against(facts: IndexedFacts): string | null;
 }
+
+export type Named = Found & { readonly name: string; readonly cause: Cause };
 
 export const nodeSeries = (nodes: readonly NodeFacts[], metric: keyof typeof metrics.node) =>
   nodes.map(({ nodeId }) => `${nodeId}/${metric}`);

@@ -93,6 +93,8 @@ export function endings(facts: IndexedFacts, { cause, acts: kinds = [], mend }: 
           ...periodOf(absence),
           nodes: [node],
           strength: { isDown: true },
+          // A change of the whole cluster says more than the stops that it needed.
+          ...(act?.nodeId === null && { briefs: [`"${act.title}"`] }),
           text,
           subject: { name: `${node.name} on ${node.hostName}`, plural: pluralOf(text) },
           time: `${facts.at(absence.fromUnixMs)}${isBack ? ` and ${back}` : ''}`,

@@ -229,7 +229,7 @@ test('the survivor is not blamed while the records of the silent majority are mi
 test('without any record, a known fault is not called harmless', () => {
   for (const one of facts.nodes) Object.assign(one, { samples: [], problem: 'It does not answer.' });
   facts.faults.push({ faultId: 'f-00000001', title: 'node-1 (kill)', fromUnixMs: at(20), toUnixMs: at(30) });
-  expect(explain(facts).sentence).toMatch(/^It is unknown whether writes were affected, but an operator had injected/);
+  expect(explain(facts).sentence).toMatch(/^It is unknown whether writes were affected, but an operator injected/);
 });
 
 test('a disk that is far slower than the waits for a CPU is a cause of its own', () => {

@@ -3,11 +3,13 @@ import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { Explanation, Facts, Finding } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import { asNextStep, remediesOf } from '../../status/advice.ts';
-import type { Cause, Found } from './cause.ts';
+import type { Named } from './cause.ts';
+import { isConsequence } from './consequences.ts';
 import { type Effect, effectInWords, effectOf } from './effect.ts';
 import { type IndexedFacts, indexFacts, type NodeFacts, wasAway } from './facts.ts';
 import { contains, episodesOf, lengthOf, overlap, periodOf, sharedMs, widened } from './periods.ts';
 import { causes } from './registry.ts';
+import { reportOf } from './report.ts';
 import { unheard } from './rules/unheard.ts';
 import { clauseOf, NEAR_MS, sentenceOf, type Told } from './sentence.ts';
 import { isPartlyUnrecorded, missingRecords, stillToCome, whyEmpty } from './unknowns.ts';
@@ -18,8 +20,6 @@ const MOST_EVIDENCE = 12;
 const LATE_MS = 12_000;
 /** A cause that only probes find is dated less exactly than its symptoms, so it need not cover all of their time. */
 const COVERED_RATIO = 0.8;
-
-export type Named = Found & { readonly name: string; readonly cause: Cause };
 
 /** `timeZone` is for the times in sentences; default: that of this process. */
 export function explain(given: Facts, timeZone?: string): Explanation {
@@ -38,13 +38,18 @@ export function explain(given: Facts, timeZone?: string): Explanation {
   // What nodes that kept running have suffered meanwhile may be a mere consequence.
   const isBystander = ({ nodes }: Named) =>
     suspects.length > 0 && nodes.length > 0 && !nodes.some((node) => suspects.includes(node) || wasAway(node, matter));
-  const explains = (one: Named) => isTimely(one) && canExplain(one, effect) && !isBystander(one);
+  const { explains, isOfFault } = withFaults(
+    distinct,
+    matter,
+    (one) => isTimely(one) && canExplain(one, effect) && !isBystander(one),
+  );
   const found = withoutRepeats(facts, distinct, {
     rank: (one) => Number(isTimely(one)) + Number(explains(one)),
     matter,
   });
-  const reasons = found.filter(explains);
-  const beside = found.filter((one) => isTimely(one) && !explains(one) && !isBystander(one));
+  const reasons = mainFirst(found.filter(explains), effect);
+  const beside = found.filter((one) => isTimely(one) && !explains(one) && !isBystander(one) && !isOfFault(one));
+  const consequences = found.filter((one) => isOfFault(one) && reasons.some((reason) => isConsequence(one, reason)));
   const missing = missingRecords(facts);
   const isOpen = reasons.length === 0 && (effect !== null || missing.length > 0 || facts.samples.length === 0);
   const [troubled] = episodesOf(reasons, Number.POSITIVE_INFINITY);
@@ -53,8 +58,17 @@ export function explain(given: Facts, timeZone?: string): Explanation {
     ...asked,
     verdict: isOpen ? 'unknown' : reasons.length + beside.length > 0 ? 'explained' : 'quiet',
     sentence: `${sayUnread(suspects)}${sentenceOf(facts, { effect, reasons, beside, isOpen })}`,
+    report: reportOf(facts, {
+      effect,
+      reasons: effect === null ? [...reasons, ...beside] : reasons,
+      consequences,
+      isOpen,
+    }),
     effect: effect && { ...periodOf(effect), link: effect.link, text: `${effectInWords(facts, effect)}.` },
-    causes: [...reasons, ...found.filter((one) => !explains(one))].map((one) => findingOf(facts, one, explains(one))),
+    causes: [...reasons, ...found.filter((one) => !explains(one))].map((one) => ({
+      ...findingOf(facts, one, explains(one)),
+      ...(consequences.includes(one) && { isConsequence: true }),
+    })),
     ruledOut,
     ...remediesOf(facts.nodes),
     notKnown: [
@@ -67,6 +81,30 @@ export function explain(given: Facts, timeZone?: string): Explanation {
       ...doubts,
     ],
   };
+}
+
+/** A fault explains what its consequences would. Beside a fault that lasts throughout, a short hindrance explains nothing. */
+function withFaults(all: readonly Named[], matter: Period, couldExplain: (one: Named) => boolean) {
+  const faults = all.filter(({ fault }) => fault !== undefined);
+  const isOfFault = (one: Named) => faults.some((fault) => isConsequence(one, fault));
+  const biting = faults.filter((fault) => all.some((one) => isConsequence(one, fault) && couldExplain(one)));
+  const isCovered = biting.some(
+    (fault) => beginsWith(fault, matter) && sharedMs(fault, matter) > lengthOf(matter) * COVERED_RATIO,
+  );
+  const isSlight = (one: Named) => isCovered && !one.strength?.isDown && sharedMs(one, matter) < lengthOf(matter) / 2;
+  return {
+    isOfFault,
+    explains: (one: Named) =>
+      biting.some(({ fault }) => fault === one.fault) || (couldExplain(one) && !isOfFault(one) && !isSlight(one)),
+  };
+}
+
+const beginsWith = (cause: Period, effect: Period) => Math.abs(effect.fromUnixMs - cause.fromUnixMs) < LATE_MS;
+
+/** What began with the effect comes before what had long been there. */
+function mainFirst<One extends Named>(reasons: readonly One[], effect: Effect | null): One[] {
+  const rank = (one: One) => Number(effect !== null && beginsWith(one, effect));
+  return reasons.toSorted((a, b) => rank(b) - rank(a));
 }
 
 /** Each occurrence of each cause in the period. */

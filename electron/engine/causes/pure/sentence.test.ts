@@ -65,7 +65,7 @@ test('a blip is not blamed on a fault that came later, or counted with one that 
   expect(explain(facts).causes).toMatchObject([{ cause: 'faultInjected', explains: false }]);
   Object.assign(node(1).samples[38] ?? {}, { commitP99Ms: 2000 });
   facts.faults.push({ faultId: 'f-00000002', title: 'timely', fromUnixMs: at(37), toUnixMs: at(38) });
-  expect(sentence()).toMatch(/: an operator had injected the fault "timely"; node-1 led\.$/);
+  expect(sentence()).toMatch(/: an operator injected the fault "timely"; node-1 led\.$/);
 });
 
 test('a fault ends when its nodes say so, and counts once however many hold it', () => {

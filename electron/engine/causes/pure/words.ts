@@ -34,6 +34,9 @@ export interface Times {
   readonly when: (period: Period) => string;
   /** "from 14:02:11 to 14:02:40". */
   readonly between: (period: Period) => string;
+  readonly goesOn: (period: Period) => boolean;
+  /** It reaches an end of what was read, so it may be longer. */
+  readonly isCut: (period: Period) => boolean;
 }
 
 interface Horizon {
@@ -52,14 +55,18 @@ export function timeTeller({ whole, read, latestUnixMs }: Horizon, timeZone: str
   const clock = (unixMs: number) =>
     (Math.max(lengthOf(whole), whole.toUnixMs - unixMs) > HALF_DAY_MS ? dated : time).format(unixMs);
   const at = (unixMs: number) => `at ${clock(unixMs)}`;
+  const goesOn = ({ toUnixMs }: Period) => toUnixMs >= latestUnixMs;
+  const isCut = ({ fromUnixMs, toUnixMs }: Period) =>
+    Math.min(Math.abs(fromUnixMs - read.fromUnixMs), Math.abs(toUnixMs - read.toUnixMs)) < EDGE_MS;
   return {
     at,
+    goesOn,
+    isCut,
     when: (period) => {
-      const { fromUnixMs, toUnixMs } = period;
+      const { fromUnixMs } = period;
       if (lengthOf(period) <= 0) return at(fromUnixMs);
-      const isCut = Math.min(Math.abs(fromUnixMs - read.fromUnixMs), Math.abs(toUnixMs - read.toUnixMs)) < EDGE_MS;
-      const end = toUnixMs >= latestUnixMs ? ' until now' : '';
-      return `for ${isCut ? 'at least ' : ''}${lasted(period)} from ${clock(fromUnixMs)}${end}`;
+      const end = goesOn(period) ? ' until now' : '';
+      return `for ${isCut(period) ? 'at least ' : ''}${lasted(period)} from ${clock(fromUnixMs)}${end}`;
     },
     between: ({ fromUnixMs, toUnixMs }) =>
       clock(fromUnixMs) === clock(toUnixMs) ? at(fromUnixMs) : `from ${clock(fromUnixMs)} to ${clock(toUnixMs)}`,

@@ -95,7 +95,7 @@ export class ProbeLog {
       if (kind === 'timeout') this.#took(waitedMs);
       this.#second(nowMs).errors += 1;
       this.#remember(true);
-      const text = `${kind}: ${message}`;
+      const text = `${kind === 'notSent' ? 'not sent' : kind}: ${message}`;
       const counted = this.#errors.has(text) || this.#errors.size < MAX_ERROR_TEXTS ? text : 'others';
       this.#errors.set(counted, (this.#errors.get(counted) ?? 0) + 1);
     }

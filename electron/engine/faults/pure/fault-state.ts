@@ -21,6 +21,8 @@ export interface KnownFault {
   readonly endsAtUnixMs: ReadonlyMap<string, number>;
   /** Keyed by node id: older observations say nothing about the fault. */
   readonly changedAtUnixMs: ReadonlyMap<string, number>;
+  /** It certainly began no later than this. Missing: no node has confirmed it yet. */
+  readonly heldSinceUnixMs?: number;
   /** An operator healed it, so it did not expire. */
   readonly healAsked: boolean;
 }
@@ -72,6 +74,7 @@ export function recalledFault(view: FaultView, nowUnixMs: number): KnownFault {
       : { ...view, state: 'unknown', nodes },
     endsAtUnixMs: new Map(view.nodes.map((node) => [node.nodeId, view.healsAtUnixMs])),
     changedAtUnixMs: new Map(view.nodes.map((node) => [node.nodeId, nowUnixMs])),
+    heldSinceUnixMs: view.injectedAtUnixMs,
     healAsked: false,
   };
 }
@@ -82,6 +85,8 @@ export interface NodeNews {
   readonly atUnixMs: number;
   /** The node's own report, if it holds the fault. */
   readonly active?: ActiveFault;
+  /** When the node was asked for that report. */
+  readonly askedAtUnixMs?: number;
   /** The latest end of a lease that the node has not confirmed. */
   readonly endsAtUnixMs?: number;
   readonly failure?: Failure;
@@ -98,9 +103,13 @@ export function withNode(fault: KnownFault, news: NodeNews): KnownFault {
   };
   const endsAt = news.active ? news.atUnixMs + news.active.remainingMs : news.endsAtUnixMs;
   const endsAtUnixMs = new Map(fault.endsAtUnixMs);
-  if (endsAt !== undefined) endsAtUnixMs.set(news.nodeId, endsAt);
+  const before = endsAtUnixMs.get(news.nodeId) ?? 0;
+  // A late answer does not make a lease longer.
+  const isSameLease = (news.askedAtUnixMs ?? Number.POSITIVE_INFINITY) + (news.active?.remainingMs ?? 0) <= before;
+  if (endsAt !== undefined) endsAtUnixMs.set(news.nodeId, isSameLease ? Math.min(before, endsAt) : endsAt);
   const others = fault.view.nodes.filter((one) => one.nodeId !== news.nodeId);
   return {
+    ...(news.state === 'active' && { heldSinceUnixMs: news.atUnixMs }),
     ...fault,
     view: {
       ...fault.view,
@@ -109,6 +118,37 @@ export function withNode(fault: KnownFault, news: NodeNews): KnownFault {
     },
     endsAtUnixMs,
     changedAtUnixMs: new Map(fault.changedAtUnixMs).set(news.nodeId, news.atUnixMs),
+  };
+}
+
+/** A node's event about a fault, on the engine's clock. */
+export interface NodeTime {
+  readonly nodeId: string;
+  readonly kind: 'faultInjected' | 'faultEnded';
+  readonly atUnixMs: number;
+}
+
+/**
+ * Takes the beginning from the first node, and the end from the last, once all have told theirs. Neither can be later
+ * than the console saw it: the clock of a host that has just connected is known only roughly.
+ */
+export function withNodeTimes(
+  { view, heldSinceUnixMs = Number.POSITIVE_INFINITY }: KnownFault,
+  times: readonly NodeTime[],
+): FaultView {
+  const { faultInjected: begins = [], faultEnded: ends = [] } = Object.groupBy(times, ({ kind }) => kind);
+  if (begins.length === 0) return view;
+  const injectedAtUnixMs = Math.round(Math.min(heldSinceUnixMs, ...begins.map(({ atUnixMs }) => atUnixMs)));
+  if (view.endedAtUnixMs === null) return { ...view, injectedAtUnixMs };
+  const isEndTold = view.nodes.every(
+    ({ nodeId, state }) => state === 'failed' || ends.some((end) => end.nodeId === nodeId),
+  );
+  // A fault that ends the node's process goes on at its host.
+  const endsAt = isEndTold && view.disables !== 'process' ? ends.map(({ atUnixMs }) => atUnixMs) : [view.endedAtUnixMs];
+  return {
+    ...view,
+    injectedAtUnixMs,
+    endedAtUnixMs: Math.round(Math.max(injectedAtUnixMs, Math.min(view.endedAtUnixMs, Math.max(...endsAt)))),
   };
 }
 

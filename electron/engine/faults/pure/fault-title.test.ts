@@ -7,10 +7,14 @@ const members = five.map((memberSlot) => ({ memberSlot, name: `node-${memberSlot
 
 describe('a partition', () => {
   it.each([
-    ['isolate one', isolate(4, five), '{node-1, node-2, node-3, node-5} | {node-4}, both ways'],
-    ['halves', halves(five), '{node-1, node-2, node-3} | {node-4, node-5}, both ways'],
-    ['leader in the minority', leaderInMinority(4, five), '{node-2, node-3, node-5} | {node-1, node-4}, both ways'],
-    ['three groups', between([[1, 2], [3, 4], [5]]), '{node-1, node-2} | {node-3, node-4} | {node-5}, both ways'],
+    ['isolate one', isolate(4, five), 'node-4 cut off from node-1, node-2, node-3 and node-5'],
+    ['halves', halves(five), 'node-4 and node-5 cut off from node-1, node-2 and node-3'],
+    ['leader in the minority', leaderInMinority(4, five), 'node-1 and node-4 cut off from node-2, node-3 and node-5'],
+    [
+      'three groups',
+      between([[1, 2], [3, 4], [5]]),
+      '3 groups cut off from each other (node-1 and node-2; node-3 and node-4; node-5)',
+    ],
     ['one-way', mute(1, [1, 2, 3]), 'node-1 → node-2, node-1 → node-3'],
     [
       'bridge over 3',

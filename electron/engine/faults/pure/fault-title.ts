@@ -1,23 +1,27 @@
 /** Describes a partition by its groups, or link by link if there are none. */
 import type { Link } from '../../../../cluster-node/contract/fault.ts';
-import { between } from '../../../contract/partitions.ts';
+import { between, groupsTitle } from '../../../contract/partitions.ts';
 
 const MAX_LISTED_LINKS = 6;
 
-/** "{node-1, node-2} | {node-3}, both ways", or "node-1 → node-3, …". */
+/** "node-3 cut off from node-1 and node-2", or "node-1 → node-3, …". `isCut` false: the links are only impaired. */
 export function partitionTitle(
   links: readonly Link[],
   members: readonly { readonly memberSlot: number; readonly name: string }[],
+  isCut = true,
 ): string {
   const nameOf = (slot: number) => members.find((member) => member.memberSlot === slot)?.name ?? `member ${slot}`;
   const slots = members.map((member) => member.memberSlot);
   const cut = new Set(links.map(({ from, to }) => `${from}>${to}`));
   const groups = connectedGroups(slots, cut);
   if (groups.length > 1 && between(groups).length === cut.size)
-    return `${groups.map((group) => `{${group.map(nameOf).join(', ')}}`).join(' | ')}, both ways`;
-  const listed = links.slice(0, MAX_LISTED_LINKS).map(({ from, to }) => `${nameOf(from)} → ${nameOf(to)}`);
-  const more = links.length - listed.length;
-  return more > 0 ? `${listed.join(', ')} and ${more} more` : listed.join(', ');
+    return groupsTitle(
+      groups.map((group) => group.map(nameOf)),
+      isCut,
+    );
+  const named = links.slice(0, MAX_LISTED_LINKS).map(({ from, to }) => `${nameOf(from)} → ${nameOf(to)}`);
+  const more = links.length - named.length;
+  return more > 0 ? `${named.join(', ')} and ${more} more` : named.join(', ');
 }
 
 /** Groups of members whose links to each other are not cut in either direction, largest first. */

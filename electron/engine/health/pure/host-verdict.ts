@@ -1,6 +1,7 @@
 /**
  * Judges a host by everything that is known about it. Each reason has a next step. Unknown readings are listed as well.
  */
+import { FULL_MEMORY_RATIO } from '../../../../cluster-node/contract/conditions.ts';
 import { type Devices, layerName } from '../../../../cluster-node/contract/devices.ts';
 import type { Drives, Hardware } from '../../../../cluster-node/contract/hardware.ts';
 import type { DiskSample, HostSample } from '../../../../cluster-node/contract/sample.ts';
@@ -42,7 +43,6 @@ export interface HostFindings {
 const DAY_MS = 86_400_000;
 /** Warn from this clock offset on. Logs and certificates need the right time, heartbeats and leases do not. */
 const CLOCK_WARN_MS = 500;
-const FEW_MEMORY = 0.05;
 
 export function judgeHost(findings: HostFindings): HostHealthSummary {
   const { hostId, sample, sampledAtUnixMs, hardware } = findings;
@@ -126,7 +126,7 @@ export function sayForecast(forecast: Extract<Forecast, { kind: 'fills' }>, nowU
 function memoryReasons(sample: HostSample, hardware: Hardware | null): HealthReason[] {
   const found: HealthReason[] = memoryErrorReasons(hardware);
   const used = share(sample.memoryTotalBytes, sample.memoryAvailableBytes);
-  if (used !== null && 1 - used < FEW_MEMORY)
+  if (used !== null && used > FULL_MEMORY_RATIO)
     found.push({
       level: 'warn',
       subject: 'memory',

@@ -94,8 +94,9 @@ export class Rings {
       const ring = this.#ringOf(subject, layoutOf(kind));
       const { rowBytes } = ring.layout;
       const at = this.#index(second) * rowBytes;
-      if (!ring.layout.isUnknown(ring.view, { at, rowBytes })) continue;
-      ring.layout.write(values, ring.view, at);
+      const filled = ring.layout.filled(ring.view, { at, rowBytes }, values);
+      if (filled === null) continue;
+      ring.layout.write(filled, ring.view, at);
       ring.lastHeard = Math.max(ring.lastHeard, second);
       isFilled = true;
     }

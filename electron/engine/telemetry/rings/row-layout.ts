@@ -16,9 +16,11 @@ interface Field {
 export class RowLayout {
   readonly fields: readonly Field[];
   readonly rowBytes: number;
+  readonly #kind: SubjectKind;
   readonly #byName: ReadonlyMap<string, number>;
 
   constructor(kind: SubjectKind) {
+    this.#kind = kind;
     let offset = 0;
     this.fields = metricsOf(kind).map(([name, metric]) => {
       const field = { name, offset, bytes: metric.exact ? 8 : 4, names: metric.names === true } as const;
@@ -43,6 +45,27 @@ export class RowLayout {
     }
   }
 
+  /**
+   * A row's values, with its gaps filled from `more`. null: that adds nothing. A cluster's figures come from several
+   * nodes, so each can be missing alone. In other rows a missing value means that there was nothing to measure.
+   */
+  filled(
+    from: DataView,
+    row: { readonly at: number; readonly rowBytes: number },
+    more: Float64Array,
+  ): Float64Array | null {
+    if (this.#kind !== 'cluster') return this.isUnknown(from, row) ? more : null;
+    const known = this.readAll(from, row);
+    const isNews = (index: number) => Number.isNaN(known[index]) && !Number.isNaN(more[index]);
+    return known.some((_, index) => isNews(index))
+      ? known.map((value, index) => (isNews(index) ? (more[index] ?? value) : value))
+      : null;
+  }
+
+  readAll(from: DataView, row: { readonly at: number; readonly rowBytes: number }): Float64Array {
+    return Float64Array.from(this.fields, (_, index) => this.read(from, row, index));
+  }
+
   /** Whether the row has no known value. */
   isUnknown(from: DataView, row: { readonly at: number; readonly rowBytes: number }): boolean {
     return this.fields.every((_, index) => Number.isNaN(this.read(from, row, index)));
@@ -59,7 +82,10 @@ export class RowLayout {
 
 /** Rounds to the digits that four bytes can hold: 0.1 instead of 0.10000000149011612. */
 function shortened(value: number): number {
-  return Number.isNaN(value) || Number.isInteger(value) ? value : Number(value.toPrecision(7));
+  if (!Number.isFinite(value) || Number.isInteger(value)) return value;
+  // A day's charts read millions of values, and `toPrecision` is slow.
+  const scale = 10 ** (6 - Math.floor(Math.log10(Math.abs(value))));
+  return Math.round(value * scale) / scale;
 }
 
 const layouts = Object.fromEntries(subjectKinds.map((kind) => [kind, new RowLayout(kind)])) as Record<

@@ -1,4 +1,4 @@
-/** Adds past seconds to the history file. A row that has any known value stays. */
+/** Adds past seconds to the history file. Known values stay. */
 import type { DatabaseSync } from 'node:sqlite';
 import type { SubjectKind } from '../../../contract/metrics.ts';
 import { layoutOf, type RowLayout } from '../rings/row-layout.ts';
@@ -35,7 +35,7 @@ function fillSeconds({ database, kinds }: File, seconds: readonly PastSecond[]):
     const merged = new Map([...(stored ? rowsIn(stored) : [])].map((row) => [row.subjectId, bytesOf(row)]));
     for (const row of rowsIn(rows)) {
       const kind = kinds.get(row.subjectId);
-      if (kind && isUnknown(layoutOf(kind), merged.get(row.subjectId))) merged.set(row.subjectId, bytesOf(row));
+      if (kind) merged.set(row.subjectId, filledRow(layoutOf(kind), merged.get(row.subjectId), row));
     }
     put.run(at, packRows(merged));
   }
@@ -61,6 +61,12 @@ function bytesOf({ view, at, rowBytes }: PackedRow): Uint8Array {
   return new Uint8Array(view.buffer, view.byteOffset + at, rowBytes);
 }
 
-function isUnknown(layout: RowLayout, row: Uint8Array | undefined): boolean {
-  return row === undefined || layout.isUnknown(new DataView(row.buffer), { at: row.byteOffset, rowBytes: row.length });
+function filledRow(layout: RowLayout, known: Uint8Array | undefined, more: PackedRow): Uint8Array {
+  if (known === undefined) return bytesOf(more);
+  const place = { at: known.byteOffset, rowBytes: known.length };
+  const values = layout.filled(new DataView(known.buffer), place, layout.readAll(more.view, more));
+  if (values === null) return known;
+  const bytes = new Uint8Array(layout.rowBytes);
+  layout.write(values, new DataView(bytes.buffer), 0);
+  return bytes;
 }

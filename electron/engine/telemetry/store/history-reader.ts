@@ -1,7 +1,7 @@
 /** Reads columns from the history file. */
 import type { DatabaseSync } from 'node:sqlite';
 import { splitSeriesKey, subjectKindOf } from '../../../contract/metrics.ts';
-import { layoutOf } from '../rings/row-layout.ts';
+import { layoutOf, type RowLayout } from '../rings/row-layout.ts';
 import { rowOf } from './packed-second.ts';
 import { readAspect } from './rollup.ts';
 import type { Tier } from './tiers.ts';
@@ -15,6 +15,7 @@ export interface PeriodInSeconds {
 interface Located {
   readonly key: string;
   readonly subjectId: number;
+  readonly layout: RowLayout;
   readonly index: number;
 }
 
@@ -31,10 +32,10 @@ export class HistoryReader {
     const located = this.#locate(keys);
     const rows = this.#database.prepare('SELECT at, rows FROM seconds WHERE at BETWEEN ? AND ?').iterate(from, to);
     for (const row of rows)
-      for (const { key, subjectId, index } of located) {
+      for (const { key, subjectId, layout, index } of located) {
         const packed = rowOf(row['rows'] as Uint8Array, subjectId);
         const column = columns.get(key);
-        if (packed && column) column[Number(row['at']) - from] = this.#layout(key).read(packed.view, packed, index);
+        if (packed && column) column[Number(row['at']) - from] = layout.read(packed.view, packed, index);
       }
     return columns;
   }
@@ -60,11 +61,11 @@ export class HistoryReader {
     for (const [subjectId, wanted] of bySubject) {
       const put = (at: number, bytes: Uint8Array) => {
         const place = 2 * Math.floor((at - first) / tier.stepSeconds);
-        for (const { key, index } of wanted) {
+        for (const { key, layout, index } of wanted) {
           const column = columns.get(key);
           if (!column || place < 0 || place >= column.length) continue;
-          column[place] = readAspect(this.#layout(key), bytes, { index, aspect: mean ? 'mean' : 'lowest' });
-          column[place + 1] = readAspect(this.#layout(key), bytes, { index, aspect: mean ? 'mean' : 'highest' });
+          column[place] = readAspect(layout, bytes, { index, aspect: mean ? 'mean' : 'lowest' });
+          column[place + 1] = readAspect(layout, bytes, { index, aspect: mean ? 'mean' : 'highest' });
         }
       };
       for (const row of this.#database.prepare(sql).iterate(subjectId, first, to))
@@ -103,18 +104,15 @@ export class HistoryReader {
       .map((row) => String(row['key']));
   }
 
-  #layout(key: string) {
-    return layoutOf(subjectKindOf(splitSeriesKey(key).subject) ?? 'host');
-  }
-
   /** Omits series without data. */
   #locate(keys: readonly string[]): Located[] {
     const find = this.#database.prepare('SELECT subject_id FROM subjects WHERE key = ?');
     return keys.flatMap((key) => {
       const { subject, metric } = splitSeriesKey(key);
       const id = find.get(subject)?.['subject_id'];
-      const index = this.#layout(key).indexOf(metric);
-      return id === undefined || index === -1 ? [] : [{ key, subjectId: Number(id), index }];
+      const layout = layoutOf(subjectKindOf(subject) ?? 'host');
+      const index = layout.indexOf(metric);
+      return id === undefined || index === -1 ? [] : [{ key, subjectId: Number(id), layout, index }];
     });
   }
 }

@@ -6,6 +6,7 @@ import { ifLinksAreKnown } from '../links.ts';
 
 export const addressChanged: Cause = {
   title: 'Address changed',
+  brief: (nodes) => `changed address of ${nodes}`,
   find: (facts) => [
     ...endings(facts, { cause: 'addressChanged', mend: readLog }),
     ...alarmed(facts, {

@@ -6,6 +6,7 @@ import { episodesOf, periodOf } from '../periods.ts';
 
 export const alarmActivated: Cause = {
   title: 'Alarm activated by a client',
+  brief: () => 'alarm activated by a client',
   explainsNothing: true,
   find: (facts) =>
     episodesOf(

@@ -5,6 +5,7 @@ import { alarmed, showLog } from '../endings.ts';
 
 export const alarmRaised: Cause = {
   title: 'Another alarm',
+  brief: (nodes) => `alarm on ${nodes}`,
   explainsNothing: true,
   find: (facts) =>
     alarmed(facts, {

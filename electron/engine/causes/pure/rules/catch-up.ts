@@ -8,6 +8,7 @@ const BEHIND_MS = 2000;
 
 export const catchUp: Cause = {
   title: 'Catch-up',
+  brief: (nodes) => `${nodes} catching up`,
   find: (facts) =>
     facts.nodes.flatMap((node) => {
       const fetched = eventsOf(node, 'snapshotFetched');

@@ -11,6 +11,7 @@ const runbook = { kind: 'readRunbook', runbook: 'certificates-expired' } as cons
 
 export const certificatesExpired: Cause = {
   title: 'Certificates expired',
+  brief: () => 'certificates expired',
   explainsNothing: true,
   find: (facts) => [
     ...ofCluster(facts),

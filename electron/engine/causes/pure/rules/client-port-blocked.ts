@@ -45,6 +45,7 @@ const ways: Readonly<Partial<Record<PathState, readonly [text: string, mend: (ho
 
 export const clientPortBlocked: Cause = {
   title: 'Client port blocked',
+  brief: (nodes) => `client port of ${nodes} blocked`,
   explainsNothing: true,
   find: (facts) => {
     const blocked = facts.nodes.flatMap((node) => blockages(facts, node));

@@ -41,6 +41,7 @@ const refusals: readonly Refusal[] = [
 
 export const clientsUnauthorized: Cause = {
   title: 'Clients not authorized',
+  brief: () => 'clients not authorized',
   explainsNothing: true,
   find: (facts) => refusals.flatMap((refusal) => turnedAway(facts, refusal)),
   against: (facts) => ifCounted(facts, 'No client was repeatedly refused for its user or its certificate.'),

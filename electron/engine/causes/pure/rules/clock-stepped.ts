@@ -7,6 +7,7 @@ import { duration } from '../words.ts';
 
 export const clockStepped: Cause = {
   title: 'Clock stepped',
+  brief: (nodes) => `clock of ${nodes} stepped`,
   explainsNothing: true,
   find: (facts) =>
     facts.nodes.flatMap((node) =>

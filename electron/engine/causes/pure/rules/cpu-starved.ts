@@ -39,6 +39,7 @@ const isStarved = (sample: Sample) => (deniedMs(sample) ?? 0) >= Math.min(sample
 
 export const cpuStarved: Cause = {
   title: 'CPU starved or stolen',
+  brief: (nodes) => `${nodes} starved of CPU`,
   find: (facts) =>
     facts.nodes.flatMap((node) =>
       episodesOf(node.samples.filter((sample) => isStarved(sample) && !wasAway(node, sample)))

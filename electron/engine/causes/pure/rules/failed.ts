@@ -4,6 +4,7 @@ import { endings, hasFailed, ifExitsAreKnown, readLog } from '../endings.ts';
 
 export const failed: Cause = {
   title: 'Ended with an error',
+  brief: (nodes) => `${nodes} ended with an error`,
   find: (facts) => endings(facts, { cause: 'failed', mend: readLog }),
   isFoundAsAnother: hasFailed,
   against: (facts) => ifExitsAreKnown(facts, 'No node exited with an error.'),

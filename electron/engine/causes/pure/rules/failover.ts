@@ -5,6 +5,7 @@ import { periodOf } from '../periods.ts';
 
 export const failover: Cause = {
   title: 'Failover by an operator',
+  brief: () => 'failover by an operator',
   needsNoRecord: true,
   find: (facts) =>
     facts.acts

@@ -1,14 +1,18 @@
 /** Somebody injected a fault. The other rules ignore this and detect the fault's effects. */
+import { faultName } from '../../../../../cluster-node/contract/fault.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { advice } from '../../../status/advice.ts';
 import { type Cause, type Found, inAudit, inChart, inJournal, nodeSeries } from '../cause.ts';
 import { eventsOf, type IndexedFacts } from '../facts.ts';
-import { endingAt, episodesOf, overlap, periodOf } from '../periods.ts';
+import { endingAt, episodesOf, overlap, periodOf, widened } from '../periods.ts';
 import { highest, lowest } from '../statistics.ts';
 import { namesOf } from '../words.ts';
 
+const CLOCK_DOUBT_MS = 250;
+
 export const faultInjected: Cause = {
   title: 'Fault injected',
+  brief: () => 'injected fault',
   find: (facts) => [...ofThisConsole(facts), ...ofOtherConsoles(facts)],
   against: () => 'Neither this console nor a node recorded an injected fault.',
 };
@@ -33,18 +37,25 @@ function recorded(facts: IndexedFacts) {
 
 function ofThisConsole(facts: IndexedFacts): Found[] {
   const byId = recorded(facts);
-  return facts.faults.map(({ faultId, title, fromUnixMs, toUnixMs }) => {
+  return facts.faults.map(({ faultId, kind, nodeIds, title, toUnixMs, ...known }) => {
     const held = byId.get(faultId) ?? [];
+    const fromUnixMs = lowest(held, (one) => one.fromUnixMs) ?? known.fromUnixMs;
+    const holders = facts.nodes.filter(({ nodeId }) => nodeIds?.includes(nodeId));
+    const brief = `injected ${kind ? faultName(kind) : 'fault'}`;
     // A console that was closed does not know that another one has healed the fault.
     const toldEnd = held.every(({ isEndTold }) => isEndTold) ? highest(held, (one) => one.toUnixMs) : null;
     const period = { fromUnixMs, toUnixMs: Math.max(fromUnixMs, toldEnd ?? toUnixMs ?? facts.nowUnixMs) };
     const act = facts.acts.find(
-      (one) => ['faultInject', 'drillRun'].includes(one.kind) && overlap(one, endingAt(fromUnixMs, 0)),
+      (one) =>
+        ['faultInject', 'drillRun'].includes(one.kind) &&
+        overlap(one, widened(endingAt(fromUnixMs, 0), CLOCK_DOUBT_MS)),
     );
     return {
       ...period,
       nodes: [],
-      text: `${act?.who ?? 'an operator'} had injected the fault "${title}"`,
+      fault: { kind, nodeIds },
+      briefs: holders.length === 1 ? [`${brief} on ${namesOf(holders)}`, brief] : [brief],
+      text: `${act?.who ?? 'an operator'} injected the fault "${title}"`,
       evidence: [
         inChart(period, nodeSeries(facts.nodes, 'commitP99Ms'), `The fault ${faultId} (${title}) was active.`),
         ...(act ? [inAudit(act)] : []),
@@ -61,6 +72,7 @@ function ofOtherConsoles(facts: IndexedFacts): Found[] {
     .map((episode) => ({
       ...periodOf(episode),
       nodes: [],
+      fault: { nodeIds: episode.parts.map(({ node }) => node.nodeId) },
       text: `${namesOf(episode.parts.map(({ node }) => node))} had a fault injected by another console`,
       evidence: episode.parts.map((one) => inJournal(one, one.node, `${one.node.name} recorded: ${one.text}.`)),
       advice: adviceFor(facts, episode),

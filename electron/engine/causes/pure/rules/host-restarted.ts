@@ -5,6 +5,7 @@ import { endings } from '../endings.ts';
 
 export const hostRestarted: Cause = {
   title: 'Host restarted',
+  brief: (nodes) => `host of ${nodes} restarted`,
   find: (facts) =>
     endings(facts, {
       cause: 'hostRestarted',

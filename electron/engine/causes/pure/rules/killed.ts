@@ -5,6 +5,7 @@ import { endings, showLog } from '../endings.ts';
 
 export const killed: Cause = {
   title: 'Killed',
+  brief: (nodes) => `${nodes} killed`,
   find: (facts) =>
     endings(facts, {
       cause: 'killed',

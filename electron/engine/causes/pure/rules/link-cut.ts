@@ -26,6 +26,7 @@ function silenceOf(link: LinkEpisode): Silence {
 
 export const linkCut: Cause = {
   title: 'Link cut or one-way',
+  brief: (nodes) => `network cut at ${nodes}`,
   find: (facts) =>
     interruptions(facts)
       .filter(({ cut, stuck }) => cut.length > 0 && stuck.length === 0)

@@ -31,6 +31,7 @@ function lossOn(links: readonly LinkEpisode[]): { lossRatio?: number } {
 
 export const linkLossy: Cause = {
   title: 'Link lossy',
+  brief: (nodes) => `lossy network at ${nodes}`,
   find: (facts) =>
     interruptions(facts)
       .filter(({ cut, stuck, parts }) => cut.length + stuck.length === 0 && parts.some(isLossy))

@@ -13,6 +13,7 @@ const tripMs = ({ roundTripMs }: Pick<Report, 'roundTripMs'>) => roundTripMs;
 
 export const linkSlow: Cause = {
   title: 'Link slow',
+  brief: (nodes) => `slow network at ${nodes}`,
   find: (facts) => {
     const slow = linksOf(facts).flatMap((link) => {
       const limitMs = limitOver(usual(link.reports, tripMs), SLOW_MS);

@@ -5,6 +5,7 @@ import { withoutMajority } from '../effect.ts';
 
 export const majorityGone: Cause = {
   title: 'Majority gone',
+  brief: () => 'majority of nodes gone',
   explainsNothing: true,
   find: (facts) =>
     withoutMajority(facts).map((period) => ({

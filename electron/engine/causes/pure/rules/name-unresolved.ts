@@ -7,6 +7,7 @@ const ending = { cause: 'nameUnresolved', mend: readLog };
 
 export const nameUnresolved: Cause = {
   title: 'Name not resolved',
+  brief: (nodes) => `name not resolved on ${nodes}`,
   find: (facts) => [
     ...endings(facts, ending),
     ...alarmed(facts, { ...ending, says: () => 'could not resolve a host name' }),

@@ -14,6 +14,7 @@ const mend = (node: NodeFacts) =>
 
 export const outOfDescriptors: Cause = {
   title: 'Out of file descriptors',
+  brief: (nodes) => `${nodes} out of file descriptors`,
   find: (facts) => [
     ...endings(facts, { cause, mend }),
     ...alarmed(facts, {

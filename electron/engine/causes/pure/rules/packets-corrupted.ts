@@ -12,6 +12,7 @@ const LEAST_FINDINGS = 2;
 
 export const packetsCorrupted: Cause = {
   title: 'Packets corrupted',
+  brief: (nodes) => `packets of ${nodes} corrupted`,
   find: (facts) => {
     const found = flawsOf(facts).flatMap((one) =>
       one.flaw === 'corrupted' ? { ...one, ...widened(one, RECONNECT_MS) } : [],

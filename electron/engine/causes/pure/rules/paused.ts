@@ -11,6 +11,7 @@ const SHORTEST_MS = 300;
 
 export const paused: Cause = {
   title: 'Process paused',
+  brief: (nodes) => `${nodes} frozen`,
   find: (facts) => [
     ...facts.nodes.flatMap((node) => [...pastPauses(node), ...lastingPause(facts, node)]),
     ...endings(facts, { cause: 'paused', mend }),

@@ -40,6 +40,7 @@ const refusedIn = ({ flaw, sender, receiver }: Flaw) => (flaw === 'refusedByPeer
 
 export const peerRefused: Cause = {
   title: 'Peer refused',
+  brief: (nodes) => `peer connections refused at ${nodes}`,
   find: (facts) =>
     episodesOf(refusalsOf(facts), 0).flatMap((episode) => {
       const flaws = [...new Set(episode.parts.flatMap((part) => part.flaws))];

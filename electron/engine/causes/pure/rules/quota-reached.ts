@@ -13,6 +13,7 @@ const FILLING_MS = 60_000;
 
 export const quotaReached: Cause = {
   title: 'Quota reached',
+  brief: () => 'quota reached',
   explainsNothing: true,
   find: (facts) =>
     episodesOf(

@@ -38,6 +38,7 @@ const refusals: readonly Refusal[] = [
 
 export const requestRefused: Cause = {
   title: 'Requests refused',
+  brief: () => 'requests refused',
   explainsNothing: true,
   find: (facts) => refusals.flatMap((refusal) => turnedAway(facts, refusal)),
   against: (facts) =>

@@ -45,6 +45,7 @@ const mend = ({ name, hostName }: NodeFacts) =>
 
 export const slowDisk: Cause = {
   title: 'Disk slow',
+  brief: (nodes) => `slow disk on ${nodes}`,
   find: (facts) => {
     const usualMs = lowest(facts.nodes, ({ samples }) => usual(samples, typicalMs));
     return facts.nodes.flatMap((node) => [

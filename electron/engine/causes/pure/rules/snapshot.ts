@@ -8,6 +8,7 @@ import { duration, namesOf } from '../words.ts';
 
 export const snapshot: Cause = {
   title: 'Snapshot',
+  brief: (nodes) => `snapshot on ${nodes}`,
   find: (facts) =>
     episodesOf(facts.nodes.flatMap((node) => eventsOf(node, 'snapshotTaken').map((event) => ({ ...event, node })))).map(
       (episode) => ({

@@ -7,6 +7,7 @@ import { contains, episodesOf, periodOf } from '../periods.ts';
 
 export const unheard: Cause = {
   title: 'Silent for an unknown reason',
+  brief: (nodes) => `${nodes} silent, reason unknown`,
   explainsNothing: true,
   find: (facts) =>
     facts.nodes

@@ -1,0 +1,73 @@
+/** An explanation as the console and the command line present it, and as Markdown for a ticket. */
+import type { Explanation, Finding, Report } from './causes.ts';
+
+/** Names, such as "node-1" and "ops@desk", keep their case. */
+export const capitalized = (text: string) => text.replace(/^[a-z](?=[a-z]*[ :])/, (letter) => letter.toUpperCase());
+
+/** An explanation of an earlier release has only its sentence. */
+export function reportIn({ report, causes, effect }: Explanation): Report {
+  const cause = causes.find(({ explains }) => explains !== false);
+  const links = [...(cause?.evidence ?? []), ...(effect ? [effect] : [])].map(({ link }) => link);
+  return (
+    report ?? {
+      title: cause?.title ?? 'No cause is known',
+      effect: effect?.text ?? 'Not known',
+      cause: cause?.title ?? 'Not known',
+      figures: [],
+      timeline: [],
+      series: links.flatMap((link) => (link.kind === 'chart' ? link.keys : [])),
+    }
+  );
+}
+
+/** The findings by their part in the story. `todo`: one reason for each different next step. */
+export function findingsIn({ causes }: Explanation): Record<'reasons' | 'consequences' | 'others' | 'todo', Finding[]> {
+  const reasons = causes.filter(({ explains }) => explains !== false);
+  return {
+    reasons,
+    consequences: causes.filter(({ isConsequence }) => isConsequence),
+    others: causes.filter(({ explains, isConsequence }) => explains === false && !isConsequence),
+    todo: [...new Map(reasons.flatMap((one) => (one.nextStep ? [[one.nextStep, one]] : []))).values()],
+  };
+}
+
+/** Names of clients, keys and programs must not become links, mentions or markup in a ticket. */
+function escaped(text: string): string {
+  return text
+    .replaceAll(/[\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]+/gu, ' ')
+    .replaceAll(/[\\`*_[\]<>|~&#@$]|:(?=\/\/)/g, '\\$&');
+}
+
+/** `timeZone` must be that of the explanation's sentences. */
+export function markdownOf(
+  explanation: Explanation,
+  { cluster, timeZone }: { cluster: string; timeZone: string },
+): string[] {
+  const { title, figures, timeline } = reportIn(explanation);
+  const { reasons, consequences, others, todo } = findingsIn(explanation);
+  const clock = new Intl.DateTimeFormat('sv', { dateStyle: 'short', timeStyle: 'medium', timeZone });
+  const time = (unixMs: number) => clock.format(unixMs);
+  const item = (text = '') => `- ${escaped(text)}`;
+  const proven = (one: Finding) => [
+    item(`${one.title}: ${one.text}`),
+    ...one.evidence.map(({ text }) => `  ${item(text)}`),
+  ];
+  const sections = {
+    Effect: figures.map(({ label, value, note }) => item(`${label}: ${value}${note && ` (${note})`}`)),
+    Timeline: timeline.map(({ atUnixMs, text }) => item(`${time(atUnixMs)} ${text}`)),
+    Cause: reasons.flatMap(proven),
+    'What the fault did': consequences.flatMap(proven),
+    'What to do': todo.map(({ nextStep }) => item(nextStep)),
+    'Also in this period': others.map(({ text }) => item(text)),
+    'Not known': explanation.notKnown.map((text) => item(text)),
+  };
+  return [
+    `# ${escaped(title)}`,
+    '',
+    escaped(`Cluster ${cluster}, ${time(explanation.fromUnixMs)} to ${time(explanation.toUnixMs)} (${timeZone}).`),
+    ...(timeline.length === 0 || reasons.length === 0 ? ['', escaped(explanation.sentence)] : []),
+    ...Object.entries(sections).flatMap(([name, lines]) =>
+      lines.length === 0 ? [] : ['', `## ${name}`, '', ...lines],
+    ),
+  ];
+}
