@@ -1,16 +1,28 @@
 import { expect, it } from 'vitest';
 import { rowsOf } from '../live/rows.ts';
-import { topOf, valueAxis } from './axes.ts';
+import { type AxisRules, rangeOf, valueAxis } from './axes.ts';
 
 const line = { series: 'a', name: 'a', colour: 'red', group: null };
+const rangeFor = (a: (number | null)[], rules: AxisRules = {}) =>
+  rangeOf(rowsOf({ atUnixMs: a.map((_, at) => at), series: { a } }), [line], rules);
+const times = (count: number, value: number) => Array.from({ length: count }, () => value);
 
-it.each([
-  [[0.4, 3.9], false, [0, 2, 4]],
-  [[979, 12], true, [0, 500, 1000]],
-  [[1, null], true, [0, 1, 2]],
-  [[0, 0], false, [0, 0.5, 1]],
-  [[null, null], false, [0, 0.5, 1]],
-])('has round ticks for %j, counts: %s', (a, isCount, ticks) => {
-  const rows = rowsOf({ atUnixMs: [1, 2], series: { a } });
-  expect(valueAxis({ top: topOf(rows, [line], isCount), format: String }).ticks).toEqual(ticks);
+it.each<[(number | null)[], AxisRules, number[]]>([
+  [[0.4, 3.9], {}, [0, 2, 4]],
+  [[979, 12], { steps: 'whole' }, [0, 500, 1000]],
+  [[1, null], { steps: 'whole' }, [0, 1, 2]],
+  [[4000], { steps: 'binary' }, [0, 2048, 4096]],
+  [[0, 0], {}, [0, 0.5, 1]],
+  [[null, null], { isCounter: true }, [0, 0.5, 1]],
+  [[1_000_000, 1_000_050], { isCounter: true }, [1_000_000, 1_000_025, 1_000_050]],
+  [[30], { limit: { value: 50, text: '' } }, [0, 25, 50]],
+  [[2], { limit: { value: 50, text: '' } }, [0, 1, 2]],
+])('has round ticks for %j under %j', (values, rules, ticks) => {
+  expect(valueAxis({ ...rangeFor(values, rules), format: String }).ticks).toEqual(ticks);
+});
+
+it('names a spike instead of flattening the rest, but shows a lasting rise and a rare error', () => {
+  expect(rangeFor([...times(99, 4), 800])).toEqual({ bottom: 0, top: 4, spike: { t: 99, value: 800 } });
+  expect(rangeFor([...times(90, 4), ...times(10, 800)])).toMatchObject({ top: 800, spike: null });
+  expect(rangeFor([...times(99, 0), 800])).toMatchObject({ top: 800, spike: null });
 });

@@ -1,8 +1,8 @@
-/** Ticks and labels of axes, as recharts takes them. */
+/** The range of a value axis, and ticks and labels of both axes as recharts takes them. */
 import { getNiceTickValues } from 'recharts';
-import type { Recording } from '../live/recording.ts';
+import type { Period } from '../../electron/contract/period.ts';
 import { figureAt, type Row } from '../live/rows.ts';
-import { formatCount } from '../words/format.ts';
+import { formatCompact, formatCount } from '../words/format.ts';
 import type { ChartLine } from './chart-line.ts';
 import { tickText, timeTicks } from './time-axis.ts';
 
@@ -15,37 +15,95 @@ const look = {
   tick: { fill: 'var(--color-faint)', fontSize: 11 },
 } as const;
 
-/** Ticks within this share of the axis from its start get no label, because it would be cut off. */
-const NO_ROOM = 0.03;
+/** Ticks within this share of the axis from its end get no label, because it would be cut off. */
+const NO_ROOM = 0.04;
 
-export function timeAxis(recording: Recording) {
-  const ticks = timeTicks(recording);
-  const firstWithRoom = recording.fromUnixMs + NO_ROOM * (recording.toUnixMs - recording.fromUnixMs);
+export function timeAxis(period: Period) {
+  const ticks = timeTicks(period);
+  const lastWithRoom = period.toUnixMs - NO_ROOM * (period.toUnixMs - period.fromUnixMs);
   return {
     ...look,
     dataKey: 't',
-    domain: [recording.fromUnixMs, recording.toUnixMs],
+    domain: [period.fromUnixMs, period.toUnixMs],
     ticks,
-    tickFormatter: (t: number) => (t < firstWithRoom ? '' : tickText(t, ticks)),
+    tickFormatter: (t: number) => (t > lastWithRoom ? '' : tickText(t, ticks)),
   };
 }
 
-/** An axis from 0 to `top`. */
-export function valueAxis({ top, format }: { readonly top: number; readonly format: (value: number) => string }) {
-  const ticks = [0, top / 2, top];
+export interface Range {
+  readonly bottom: number;
+  readonly top: number;
+}
+
+const LABEL_LETTERS = 8;
+
+/** Labels of an axis that does not begin at 0 count from its bottom. */
+export function valueAxis({ bottom, top, format }: Range & { readonly format: (value: number) => string }) {
+  const ticks = [bottom, (bottom + top) / 2, top];
+  const absolute = new Set(ticks.map(format)).size === ticks.length ? format : formatCount;
   return {
     ...look,
-    orientation: 'right',
     width: 58,
-    domain: [0, top],
+    domain: [bottom, top],
     ticks,
-    tickFormatter: new Set(ticks.map(format)).size === ticks.length ? format : formatCount,
+    tickFormatter:
+      bottom === 0
+        ? absolute(top).length > LABEL_LETTERS
+          ? formatCompact
+          : absolute
+        : (value: number) => `+${formatCompact(value - bottom)}`,
   } as const;
 }
 
-/** The end of a value axis that fits all lines and has three round ticks. `isCount`: ticks are whole numbers. */
-export function topOf(rows: readonly Row[], lines: readonly ChartLine[], isCount: boolean): number {
-  let highest = 0;
-  for (const row of rows) for (const { series } of lines) highest = Math.max(highest, figureAt(row, series) ?? 0);
-  return getNiceTickValues([0, highest || 1], 3, !isCount).at(-1) ?? 1;
+export interface AxisRules {
+  /** End of the axis. Default: the highest value, rounded up. */
+  readonly max?: number;
+  /** The values are whole numbers, or bytes. */
+  readonly steps?: 'whole' | 'binary';
+  /** The values only rise. The axis begins at the lowest one, and the lines bridge every gap. */
+  readonly isCounter?: boolean;
+  /** The value from which the judge finds trouble, and what it calls that. */
+  readonly limit?: { readonly value: number; readonly text: string };
+}
+
+export interface Spike {
+  readonly t: number;
+  readonly value: number;
+}
+
+/** Values are spikes if they fill at most this share of the rows, and are this many times the rest. */
+const SPIKES = { share: 0.03, ratio: 3 };
+/** The axis reaches up to a limit that is at most this many times the highest value. */
+const NEAR_LIMIT_RATIO = 2;
+
+/** A range with three round ticks. It leaves out spikes that would flatten the rest, and returns the highest. */
+export function rangeOf(
+  rows: readonly Row[],
+  lines: readonly ChartLine[],
+  { max, steps, isCounter, limit }: AxisRules,
+): Range & { readonly spike: Spike | null } {
+  if (max !== undefined) return { bottom: 0, top: max, spike: null };
+  const peaks: Spike[] = [];
+  let lowest = Number.POSITIVE_INFINITY;
+  for (const row of rows) {
+    let value = -1;
+    for (const { series } of lines) {
+      const figure = figureAt(row, series);
+      if (figure !== null) [lowest, value] = [Math.min(lowest, figure), Math.max(value, figure)];
+    }
+    if (value >= 0) peaks.push({ t: row.t, value });
+  }
+  const [peak = { t: 0, value: 0 }] = peaks.sort((a, b) => b.value - a.value);
+  const rest = peaks[Math.round(peaks.length * SPIKES.share)]?.value ?? 0;
+  const isFlattening = !isCounter && rest > 0 && peak.value > rest * SPIKES.ratio;
+  const fitted = isFlattening ? (peaks.find(({ value }) => value <= 2 * rest) ?? peak).value : peak.value;
+  const highest = limit && limit.value <= fitted * NEAR_LIMIT_RATIO ? Math.max(fitted, limit.value) : fitted;
+  const bottom = isCounter ? Math.min(lowest, highest) : 0;
+  const top = bottom + roundedUp(highest - bottom || 1, steps);
+  return { bottom, top, spike: peak.value > top ? peak : null };
+}
+
+function roundedUp(value: number, steps: AxisRules['steps']): number {
+  const unit = steps === 'binary' ? 1024 ** Math.max(0, Math.floor(Math.log2(value) / 10)) : 1;
+  return (getNiceTickValues([0, value / unit], 3, steps === undefined).at(-1) ?? 1) * unit;
 }

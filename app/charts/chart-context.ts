@@ -1,7 +1,7 @@
 /** State that the charts of a panel share: the recording, its period, and the moment under the pointer. */
 import { createContext, type ReactNode, useContext } from 'react';
 import type { Bundle } from '../../electron/contract/bundle.ts';
-import type { FaultPeriod } from '../../electron/contract/history.ts';
+import type { FaultPeriod, Mark } from '../../electron/contract/history.ts';
 import type { Recording } from '../live/recording.ts';
 import { createStore } from '../state/store.ts';
 
@@ -23,9 +23,8 @@ export interface Inquiry {
   readonly bundle: Bundle | null;
   /** How much earlier the compared period is. 0: no comparison. */
   readonly earlierByMs: number;
-  /** Shown below the time axis. */
-  readonly scrubber: ReactNode;
-  /** Shown above the charts, with the series that they need. */
+  /** Shown above the panel's own lanes and below them, with the series that they need. */
+  readonly proof: ReactNode;
   readonly lanes: ReactNode;
   readonly series: readonly string[];
   /** Called for a click on the charts. */
@@ -34,16 +33,21 @@ export interface Inquiry {
 
 export const InquiryContext = createContext<Inquiry | null>(null);
 
-/** `subject`: the cluster or host; used in names of saved files. `faults`: shown as shaded areas. */
-export const AboutContext = createContext<{ readonly subject: string; readonly faults: readonly FaultPeriod[] }>({
-  subject: '',
-  faults: [],
-});
+interface About {
+  /** Name of the cluster or host, for saved files. */
+  readonly subject: string;
+  readonly clusterId: string | null;
+  readonly faults: readonly FaultPeriod[];
+  readonly marks: readonly Mark[];
+}
+
+export const AboutContext = createContext<About>({ subject: '', clusterId: null, faults: [], marks: [] });
+
+/** The panel's controls of the period. A chart that is opened large shows them too. */
+export const ControlsContext = createContext<ReactNode>(null);
 
 /** The time under the pointer, on the engine's clock. null: none, so charts show their latest values. */
 export const pointedAt = createStore<number | null>(null);
 
-/** The columns of a panel: title and values, plot, value axis. */
-export const panelColumns = 'grid grid-cols-[200px_minmax(0,1fr)_58px]';
-/** Position of an element that covers the plots of all charts. */
-export const overPlots = 'absolute inset-y-0 right-[58px] left-[200px]';
+/** The margins of everything that lies on a time axis. The left one holds the value axis. */
+export const onAxis = 'mr-3.5 ml-15';

@@ -1,18 +1,20 @@
 /** One line of a chart: its series and its look. */
-import { figureAt, type Row } from '../live/rows.ts';
+import { isSeriesKey } from '../../electron/contract/metrics.ts';
+import { figureAt, type Row, rowAt } from '../live/rows.ts';
+import { JOINED_MS } from './gaps.ts';
 
 export interface ChartLine {
   readonly series: string;
   readonly name: string;
   /** A CSS colour. */
   readonly colour: string;
-  /** Member slot of the line's node. Lines of one group are highlighted together in all charts. */
+  /** Member slot of the line's node. Lines of one group are singled out together in all charts. */
   readonly group: number | null;
   /** Another series. If it has a value and this line has none, there was nothing to measure. */
   readonly idleWhile?: string;
   /** Distinguishes several lines of one node, such as "p50". */
   readonly part?: string;
-  /** Drawn dotted, with its value in small print beside the group's main line. */
+  /** Drawn dotted; its value stands beside that of the group's main line. */
   readonly isMinor?: true;
 }
 
@@ -28,11 +30,24 @@ export function lineLook({ colour, isMinor }: ChartLine) {
     : { stroke: colour, strokeWidth: 1.6 };
 }
 
-/** A line's value at one moment. "none": there was nothing to measure. "unknown": no data. */
+/** A line's value at one moment. "idle": there was nothing to measure. "unknown": no data. */
 export function figureOf(line: ChartLine, row: Row | undefined, format: (value: number) => string): string {
   const value = figureAt(row, line.series);
   if (value !== null) return format(value);
   return isIdle(line, row) ? 'idle' : 'unknown';
+}
+
+/** The value that the curve shows at a moment, which may be that of a sample just before. `at` null: the latest. */
+export function figureNear(
+  line: ChartLine,
+  { rows, at }: { rows: readonly Row[]; at: number | null },
+  format: (value: number) => string,
+): string {
+  const row = rowAt(rows, at);
+  if (row === undefined || figureAt(row, line.series) !== null) return figureOf(line, row, format);
+  const near = rows.filter(({ t }) => t <= row.t && row.t - t < JOINED_MS);
+  const measured = near.findLast((one) => figureAt(one, line.series) !== null);
+  return figureOf(line, measured ?? near.findLast((one) => isIdle(line, one)), format);
 }
 
 function isIdle(line: ChartLine, row: Row | undefined): boolean {
@@ -44,9 +59,8 @@ export function isUnknown(lines: readonly ChartLine[], row: Row): boolean {
   return lines.every((line) => figureAt(row, line.series) === null && !isIdle(line, row));
 }
 
-/** The series that these lines need, without duplicates. */
-export function seriesOf(lines: readonly ChartLine[]): string[] {
-  return [
-    ...new Set(lines.flatMap(({ series, idleWhile }) => (idleWhile === undefined ? [series] : [series, idleWhile]))),
-  ];
+/** The recorded series that these charts need. */
+export function seriesOf(charts: readonly { readonly lines: readonly ChartLine[] }[]): string[] {
+  const named = charts.flatMap(({ lines }) => lines).flatMap(({ series, idleWhile = series }) => [series, idleWhile]);
+  return [...new Set(named)].filter(isSeriesKey);
 }

@@ -1,82 +1,132 @@
-/**
- * Charts with a common time axis, so that values, faults and changes of leader of one moment are aligned. The time
- * period is part of the address. The axis stays visible while scrolling.
- */
+/** Charts of one period, with one crosshair. The period is part of the address. */
 import { type ReactNode, useContext, useEffect, useMemo, useRef } from 'react';
 import { recordingIn } from '../live/bundle.ts';
 import { useFaultPeriods } from '../live/fault-periods.ts';
-import { type PeriodChoice, parseChoice } from '../live/period-choice.ts';
+import { fleet } from '../live/fleet.ts';
+import { useMarks } from '../live/marks.ts';
+import { momentIn, type PeriodChoice, parseChoice } from '../live/period-choice.ts';
 import { type Recording, useRecording } from '../live/recording.ts';
 import { useRouteQuery } from '../route/router.ts';
-import { AboutContext, EarlierContext, InquiryContext, RecordingContext } from './chart-context.ts';
-import { Crosshair } from './crosshair.tsx';
-import { FaultLane } from './fault-lane.tsx';
-import { Marks } from './marks.tsx';
+import { useAtNow } from '../state/clock.ts';
+import { useStore } from '../state/store.ts';
+import { cn } from '../ui/class-names.ts';
+import { sinceBirth } from './birth.ts';
+import {
+  AboutContext,
+  ControlsContext,
+  EarlierContext,
+  InquiryContext,
+  onAxis,
+  pointedAt,
+  RecordingContext,
+} from './chart-context.ts';
+import { Crosshair, CrosshairKeys } from './crosshair.tsx';
+import { EventLane } from './event-lane.tsx';
+import { singledOut } from './highlight.ts';
+import { reignSeries } from './reigns.ts';
 import { TimeAxis } from './time-axis-row.tsx';
 import { TimeBar } from './time-bar.tsx';
+
+/** The period that is read of a young cluster grows in these steps. */
+const GROWTH_MS = 5 * 60_000;
 
 interface ChartPanelProps {
   /** Name of the cluster or host. */
   subject: string;
   /** All series of the charts inside. */
   series: readonly string[];
-  /** The cluster whose faults and changes of leader are marked. null: none. */
+  /** The cluster whose faults and changes are marked. null: none. */
   clusterId: string | null;
+  /** The subject is this host, whose history may be older than the cluster. */
+  hostId?: string;
   /** Shown beside the selection of the period. */
-  legend?: ReactNode;
+  aside?: ReactNode;
+  lanes?: ReactNode;
   children: ReactNode;
 }
 
-export function ChartPanel({ subject, series, clusterId, legend, children }: ChartPanelProps) {
+export function ChartPanel(props: ChartPanelProps) {
+  const { subject, clusterId, aside, lanes, children } = props;
   const query = useRouteQuery();
   const choice = useMemo(() => parseChoice(query), [query]);
   const inquiry = useContext(InquiryContext);
-  const { bundle = null, earlierByMs = 0, series: more } = inquiry ?? {};
-  const wanted = useMemo(
-    () => [...new Set([...series, ...(more ?? []), ...(clusterId === null ? [] : [`${clusterId}/leader`])])],
-    [series, more, clusterId],
-  );
-  const bundled = useMemo(
-    () => bundle && recordingIn(bundle, wanted, choice.kind === 'fixed' ? choice : bundle),
-    [bundle, wanted, choice],
-  );
-  const recording = useRecording(wanted, bundle === null ? choice : null) ?? bundled;
-  const earlier = useEarlier(wanted, choice, earlierByMs);
+  const { recording, earlier } = useRecordings(props, choice);
   const latest = useRef(recording);
   useEffect(() => {
     latest.current = recording;
   });
-  const known = recording !== null && recording.rows.length > 0 ? recording : null;
-  const liveFaults = useFaultPeriods(bundle === null ? clusterId : null, known);
-  const faults = bundle?.faults ?? liveFaults;
-  const about = useMemo(() => ({ subject, faults }), [subject, faults]);
+  useSelections(momentIn(query));
+  const bundle = inquiry?.bundle ?? null;
+  const live = bundle === null ? clusterId : null;
+  const [liveFaults, liveMarks] = [useFaultPeriods(live, recording), useMarks(live)];
+  const { faults = liveFaults, marks = liveMarks } = bundle ?? {};
+  const about = useMemo(() => ({ subject, clusterId, faults, marks }), [subject, clusterId, faults, marks]);
+  const isLoading = recording === null || recording.isOutdated === true;
+  const controls = useMemo(
+    () => <TimeBar choice={choice} clusterId={clusterId} aside={aside} isLoading={isLoading} latest={latest} />,
+    [choice, clusterId, aside, isLoading],
+  );
   return (
     <RecordingContext value={recording}>
-      <section aria-label="Over time" className="surface flex flex-col" data-testid="charts">
-        <div className="sticky top-(--status-height) z-20 rounded-t-lg border-b border-line bg-panel">
-          <TimeBar choice={choice} clusterId={clusterId} legend={legend} isKnown={recording !== null} latest={latest} />
-          <TimeAxis />
-          {inquiry?.scrubber}
-        </div>
-        <div className="relative flex flex-1 flex-col">
-          {known !== null && <Marks recording={known} faults={faults} clusterId={clusterId} />}
-          {recording?.notice && (
-            <p role="alert" className="relative border-b border-line bg-warnwash px-3.5 py-1.5 text-warn">
-              {recording.notice}
-            </p>
-          )}
-          {clusterId !== null && <FaultLane faults={faults} />}
-          <AboutContext value={about}>
+      <section aria-label="Over time" className="surface relative flex flex-col pb-1" data-testid="charts">
+        <div className="sticky top-(--status-height) z-20 rounded-t-lg bg-panel">{controls}</div>
+        <CrosshairKeys />
+        {recording?.notice && (
+          <p role="alert" className="mb-1 bg-warnwash px-3.5 py-1.5 text-warn">
+            {recording.notice}
+          </p>
+        )}
+        <AboutContext value={about}>
+          <ControlsContext value={controls}>
             <EarlierContext value={earlier}>
+              {inquiry?.proof}
+              <TimeAxis className={cn('relative shrink-0', onAxis)} />
+              <EventLane>
+                <Crosshair />
+              </EventLane>
+              {lanes}
               {inquiry?.lanes}
               {children}
             </EarlierContext>
-          </AboutContext>
-          <Crosshair />
-        </div>
+          </ControlsContext>
+        </AboutContext>
       </section>
     </RecordingContext>
   );
+}
+
+/** Selects the moment of the address. Selections end with the panel. */
+function useSelections(heldUnixMs: number | null): void {
+  useEffect(() => {
+    pointedAt.set(heldUnixMs);
+    return () => pointedAt.set(null);
+  }, [heldUnixMs]);
+  useEffect(() => () => singledOut.set(null), []);
+}
+
+function useRecordings({ series, clusterId, hostId }: ChartPanelProps, choice: PeriodChoice) {
+  const { bundle = null, earlierByMs = 0, series: more } = useContext(InquiryContext) ?? {};
+  const wanted = useMemo(
+    () => [...new Set([...series, ...(more ?? []), ...(clusterId === null ? [] : reignSeries(clusterId))])],
+    [series, more, clusterId],
+  );
+  const createdAt = useStore(
+    fleet,
+    (value) => value?.clusters.find((one) => one.clusterId === clusterId)?.createdAtUnixMs ?? 0,
+  );
+  // A shorter period comes in more detail.
+  const ageMs = useAtNow((now) => Math.max(1, Math.ceil((now - createdAt) / GROWTH_MS)) * GROWTH_MS);
+  const asked =
+    choice.kind === 'latest' && hostId === undefined
+      ? { ...choice, lengthMs: Math.min(choice.lengthMs, ageMs) }
+      : choice;
+  const read = useRecording(wanted, bundle === null ? asked : null);
+  const recording = useMemo(() => {
+    if (bundle !== null) return recordingIn(bundle, wanted, choice.kind === 'fixed' ? choice : bundle);
+    const first = hostId === undefined ? `${clusterId}/leader` : `${hostId}/cpuRatio`;
+    return read && choice.kind === 'latest' ? sinceBirth(read, createdAt, first) : read;
+  }, [bundle, wanted, choice, read, createdAt, clusterId, hostId]);
+  return { recording, earlier: useEarlier(wanted, choice, earlierByMs) };
 }
 
 function useEarlier(keys: readonly string[], choice: PeriodChoice, byMs: number): Recording | null {
@@ -86,8 +136,7 @@ function useEarlier(keys: readonly string[], choice: PeriodChoice, byMs: number)
       : { ...choice, fromUnixMs: choice.fromUnixMs - byMs, toUnixMs: choice.toUnixMs - byMs };
   const found = useRecording(keys, wanted);
   return useMemo(() => {
-    // The recording of another period stays until the wanted one has arrived.
-    if (choice.kind !== 'fixed' || found?.fromUnixMs !== choice.fromUnixMs - byMs) return null;
+    if (choice.kind !== 'fixed' || found === null || found.isOutdated) return null;
     return { ...found, ...choice, rows: found.rows.map(({ t, columns, index }) => ({ t: t + byMs, columns, index })) };
   }, [found, choice, byMs]);
 }

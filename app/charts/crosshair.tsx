@@ -1,80 +1,131 @@
 /**
- * Covers all charts of a panel. The pointer or the arrow keys select a moment. Dragging, or Shift with arrow keys,
+ * One crosshair for all charts. The pointer or the arrow keys select a moment. Dragging, or Shift with arrow keys,
  * selects a period; releasing or Enter zooms into it, Escape cancels.
  */
-import { type KeyboardEvent, type PointerEvent, useContext, useEffect, useState } from 'react';
-import { formatDuration } from '../../cluster-node/contract/wording.ts';
+import { type KeyboardEvent, type PointerEvent, type ReactNode, useContext, useState } from 'react';
+import { formatDuration, roughly } from '../../cluster-node/contract/wording.ts';
+import type { Period } from '../../electron/contract/period.ts';
 import { choiceSettings, fixedChoice, momentIn } from '../live/period-choice.ts';
-import { goToQuery, useRouteQuery } from '../route/router.ts';
-import { useStore } from '../state/store.ts';
-import { cn } from '../ui/class-names.ts';
+import { currentQuery, goToQuery } from '../route/router.ts';
+import { createStore, useStore } from '../state/store.ts';
 import { formatClock, formatDay } from '../words/format.ts';
-import { InquiryContext, overPlots, pointedAt, useShownRecording } from './chart-context.ts';
-import { percentAt, placeOf } from './time-axis.ts';
+import { InquiryContext, pointedAt, useShownRecording } from './chart-context.ts';
+import { useEventSpans } from './event-lane.tsx';
+import { momentText, percentAt, placeOf } from './time-axis.ts';
 
 /** A drag shorter than this share of the axis counts as a click. */
-const LEAST_DRAG = 0.005;
+const LEAST_DRAG = 0.01;
 const KEY_STEPS = 100;
+const MOST_EVENTS = 5;
 
-export function Crosshair() {
-  const recording = useShownRecording();
-  const { fromUnixMs, toUnixMs } = recording;
-  const lengthMs = toUnixMs - fromUnixMs;
-  const at = useStore(pointedAt);
-  /** Start of the period that is being selected. null: none. */
-  const [anchor, setAnchor] = useState<number | null>(null);
+/** Start of the period that is being selected. null: none. */
+const anchor = createStore<number | null>(null);
+
+const between = (a: number, b: number): Period => ({ fromUnixMs: Math.min(a, b), toUnixMs: Math.max(a, b) });
+
+/** Returns the function that ends a selection at a moment. */
+function useSelectionEnd({ fromUnixMs, toUnixMs }: Period): (atUnixMs: number) => void {
   const inquiry = useContext(InquiryContext);
-  /** The moment in the address. The charts return to it when the pointer leaves. */
-  const held = momentIn(useRouteQuery());
-  useEffect(() => {
-    pointedAt.set(held);
-    return () => pointedAt.set(null);
-  }, [held]);
+  return (to) => {
+    const from = anchor.get() ?? to;
+    if (Math.abs(to - from) > (toUnixMs - fromUnixMs) * LEAST_DRAG)
+      goToQuery(choiceSettings(fixedChoice(between(from, to))));
+    else inquiry?.onPick(to);
+    anchor.set(null);
+  };
+}
 
+/** Covers one plot or lane. */
+export function Crosshair({ renderValues }: { renderValues?: (atUnixMs: number) => ReactNode }) {
+  const axis = useShownRecording();
+  const [at, from] = [useStore(pointedAt), useStore(anchor)];
+  const [isHovered, setIsHovered] = useState(false);
+  const end = useSelectionEnd(axis);
   const timeAt = (event: PointerEvent<HTMLElement>) => {
     const { left, width } = event.currentTarget.getBoundingClientRect();
     const share = Math.min(1, Math.max(0, (event.clientX - left) / width));
-    return Math.round(fromUnixMs + share * lengthMs);
+    return Math.round(axis.fromUnixMs + share * (axis.toUnixMs - axis.fromUnixMs));
   };
-  const take = (to: number) => {
-    if (anchor !== null && Math.abs(to - anchor) > lengthMs * LEAST_DRAG)
-      goToQuery(choiceSettings(fixedChoice({ fromUnixMs: Math.min(anchor, to), toUnixMs: Math.max(anchor, to) })));
-    else inquiry?.onPick(to);
-    setAnchor(null);
-  };
+  return (
+    <div
+      data-testid="crosshair"
+      className="absolute inset-0 cursor-crosshair touch-pan-y text-2xs select-none"
+      onPointerMove={(event) => {
+        setIsHovered(true);
+        pointedAt.set(timeAt(event));
+      }}
+      onPointerLeave={() => {
+        setIsHovered(false);
+        pointedAt.set(momentIn(currentQuery()));
+      }}
+      onPointerDown={(event) => {
+        if (event.button !== 0) return;
+        event.currentTarget.setPointerCapture(event.pointerId);
+        anchor.set(timeAt(event));
+      }}
+      onPointerUp={(event) => anchor.get() !== null && end(timeAt(event))}
+      onPointerCancel={() => anchor.set(null)}
+    >
+      {at !== null && from !== null && (
+        <span
+          className="absolute inset-y-0 overflow-hidden border-x border-accent bg-accent/15 text-center font-medium whitespace-nowrap"
+          style={placeOf(between(from, at), axis)}
+        >
+          {isHovered && formatDuration(roughly(Math.abs(at - from)))}
+        </span>
+      )}
+      {at !== null && (
+        <span className="absolute inset-y-0 border-l border-text/80" style={{ left: `${percentAt(at, axis)}%` }} />
+      )}
+      {at !== null && from === null && isHovered && <Tooltip at={at}>{renderValues?.(at)}</Tooltip>}
+    </div>
+  );
+}
+
+function Tooltip({ at, children }: { at: number; children: ReactNode }) {
+  const axis = useShownRecording();
+  const nearMs = (axis.toUnixMs - axis.fromUnixMs) * LEAST_DRAG;
+  const events = useEventSpans().filter((one) => one.fromUnixMs - nearMs <= at && at <= one.toUnixMs + nearMs);
+  const percent = percentAt(at, axis);
+  return (
+    <div
+      data-testid="chart-values"
+      className="surface pointer-events-none absolute bottom-0 z-30 mx-2.5 w-max max-w-72 border-edge px-2 py-1 text-dim shadow-lg"
+      style={percent > 40 ? { right: `${100 - percent}%` } : { left: `${percent}%` }}
+    >
+      <p className="font-semibold text-text">{momentText(at, axis)}</p>
+      {children}
+      {events.slice(0, MOST_EVENTS).map(({ text, colour, fromUnixMs }) => (
+        <p key={`${fromUnixMs} ${text}`} style={{ color: colour }}>
+          {text}
+        </p>
+      ))}
+    </div>
+  );
+}
+
+/** Moves the crosshair by keyboard. */
+export function CrosshairKeys() {
+  const axis = useShownRecording();
+  const { fromUnixMs, toUnixMs } = axis;
+  const at = useStore(pointedAt);
+  const end = useSelectionEnd(axis);
   const onKeyDown = (event: KeyboardEvent) => {
     // Not from the last render: keys repeat faster than frames are drawn.
     const now = pointedAt.get() ?? toUnixMs;
     const step = { ArrowLeft: -1, ArrowRight: 1, PageUp: -10, PageDown: 10 }[event.key];
     if (step !== undefined) {
-      setAnchor(event.shiftKey ? (anchor ?? now) : null);
-      pointedAt.set(Math.min(toUnixMs, Math.max(fromUnixMs, now + (step * lengthMs) / KEY_STEPS)));
-    } else if (event.key === 'Enter') take(now);
+      anchor.set(event.shiftKey ? (anchor.get() ?? now) : null);
+      pointedAt.set(Math.min(toUnixMs, Math.max(fromUnixMs, now + (step * (toUnixMs - fromUnixMs)) / KEY_STEPS)));
+    } else if (event.key === 'Enter') end(now);
     else if (event.key === 'Escape') {
-      setAnchor(null);
+      anchor.set(null);
       pointedAt.set(null);
     } else return;
     event.preventDefault();
   };
-  const taken =
-    anchor === null || at === null ? null : { fromUnixMs: Math.min(anchor, at), toUnixMs: Math.max(anchor, at) };
   return (
-    <div
-      data-testid="crosshair"
-      className={cn(
-        overPlots,
-        'cursor-crosshair touch-pan-y select-none has-focus-visible:outline-2 has-focus-visible:-outline-offset-2 has-focus-visible:outline-accent',
-      )}
-      onPointerMove={(event) => pointedAt.set(timeAt(event))}
-      onPointerLeave={() => anchor === null && pointedAt.set(held)}
-      onPointerDown={(event) => {
-        if (event.button !== 0) return;
-        event.currentTarget.setPointerCapture(event.pointerId);
-        setAnchor(timeAt(event));
-      }}
-      onPointerUp={(event) => take(timeAt(event))}
-      onPointerCancel={() => setAnchor(null)}
-    >
+    <div className="pointer-events-none absolute inset-0 rounded-lg outline-accent has-focus-visible:outline-2">
       <input
         type="range"
         className="sr-only"
@@ -86,17 +137,6 @@ export function Crosshair() {
         onChange={(event) => pointedAt.set(Number(event.target.value))}
         onKeyDown={onKeyDown}
       />
-      {taken !== null && (
-        <span
-          className="absolute inset-y-0 flex justify-center overflow-hidden border-x border-accent bg-accent/15 pt-1 text-2xs font-medium whitespace-nowrap text-text"
-          style={placeOf(taken, recording)}
-        >
-          {formatDuration(taken.toUnixMs - taken.fromUnixMs)}
-        </span>
-      )}
-      {at !== null && (
-        <span className="absolute inset-y-0 border-l border-text/80" style={{ left: `${percentAt(at, recording)}%` }} />
-      )}
     </div>
   );
 }

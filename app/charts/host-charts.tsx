@@ -1,16 +1,16 @@
 /** The charts of a host. The nodes' fsync latency is shown together with that of their disk. */
 import { memo, useMemo } from 'react';
-import { formatBytes, formatPercent } from '../../cluster-node/contract/wording.ts';
 import { diskSubject } from '../../electron/contract/metrics.ts';
 import type { HostView } from '../../electron/contract/model.ts';
 import { fleet } from '../live/fleet.ts';
 import { knownOfHost } from '../live/last-known.ts';
 import { useStore } from '../state/store.ts';
 import { nodeColour } from '../ui/node-colour.ts';
-import { formatMs } from '../words/format.ts';
 import { type ChartLine, seriesOf } from './chart-line.ts';
 import { ChartPanel } from './chart-panel.tsx';
-import { TimeChart } from './time-chart.tsx';
+import { metricLooks, units } from './metric-looks.ts';
+import { ChartGrid } from './time-chart.tsx';
+import type { ChartSpec } from './use-chart.ts';
 
 export interface Charted {
   readonly hostId: string;
@@ -39,20 +39,27 @@ export const ChartsOfHost = memo(function ChartsOfHost(props: {
   charted: string;
   clusterId: string | null;
 }) {
-  const lines = useMemo(() => linesOf(JSON.parse(props.charted) as Charted), [props.charted]);
-  const series = useMemo(() => seriesOf(Object.values(lines).flat()), [lines]);
-  const share = { unit: 'ratio', saysUnit: true, format: formatPercent } as const;
+  const charted = useMemo(() => JSON.parse(props.charted) as Charted, [props.charted]);
+  const specs = useMemo(() => chartsOf(charted), [charted]);
+  const series = useMemo(() => seriesOf(specs), [specs]);
   return (
-    <ChartPanel subject={props.name} series={series} clusterId={props.clusterId}>
-      <TimeChart {...share} title="CPU" lines={lines.cpu} max={1} />
-      <TimeChart {...share} title="Memory" lines={lines.memory} max={1} />
-      <TimeChart {...share} title="Pressure (waiting work)" lines={lines.pressure} />
-      <TimeChart title="Sync latency" unit="ms" lines={lines.syncs} format={formatMs} />
-      <TimeChart {...share} title="Disks used" lines={lines.disks} max={1} />
-      <TimeChart title="Network" unit="bytes/s" lines={lines.network} format={formatBytes} whole />
+    <ChartPanel subject={props.name} series={series} clusterId={props.clusterId} hostId={charted.hostId}>
+      <ChartGrid specs={specs} />
     </ChartPanel>
   );
 });
+
+function chartsOf(charted: Charted): ChartSpec[] {
+  const lines = linesOf(charted);
+  return [
+    { ...metricLooks.cpuRatio, title: 'CPU', lines: lines.cpu },
+    { ...metricLooks.memoryUsedRatio, lines: lines.memory },
+    { ...units.share, title: 'Pressure (waiting work)', lines: lines.pressure },
+    { ...metricLooks.fsyncP99Ms, title: 'Sync latency', unit: 'ms', lines: lines.syncs },
+    { ...metricLooks.diskUsedRatio, title: 'Disks used', lines: lines.disks },
+    { ...units.traffic, title: 'Network', lines: lines.network },
+  ];
+}
 
 /** Colours for lines that belong to no node. They also differ in lightness. */
 const colours = ['var(--color-accent)', 'var(--color-text)', 'var(--color-unknown)'];

@@ -1,73 +1,49 @@
-/** Marks behind all charts of a panel: ticks, faults, times without a leader, and changes of leader. */
-import { memo } from 'react';
-import type { FaultPeriod } from '../../electron/contract/history.ts';
-import type { Recording } from '../live/recording.ts';
-import { figureAt, type Held, heldValues } from '../live/rows.ts';
+/** Marks behind a chart's curves: ticks, faults, changes, times without a leader, and changes of leader. */
+import { memo, useContext } from 'react';
 import { cn } from '../ui/class-names.ts';
-import { overPlots } from './chart-context.ts';
+import { AboutContext, useShownRecording } from './chart-context.ts';
+import { useEventSpans } from './event-lane.tsx';
+import { reignsIn } from './reigns.ts';
 import { percentAt, placeOf, timeTicks } from './time-axis.ts';
 
-/** More changes than this are not drawn, because the lines would cover the charts. `LeaderRibbon` shows all. */
-const MOST_CHANGES = 40;
+/** More changes of leader than this are not drawn, because the lines would cover the chart. The leader's lane shows all. */
+const MOST_CHANGES = 12;
 
-interface MarksProps {
-  recording: Recording;
-  faults: readonly FaultPeriod[];
-  clusterId: string | null;
-}
-
-export const Marks = memo(function Marks({ recording, faults, clusterId }: MarksProps) {
-  const reigns = clusterId === null ? [] : heldValues(recording.rows, (row) => figureAt(row, `${clusterId}/leader`));
-  const changes = changesOf(reigns);
+export const Marks = memo(function Marks() {
+  const [axis, events, { clusterId }] = [useShownRecording(), useEventSpans(), useContext(AboutContext)];
+  const reigns = clusterId === null ? [] : reignsIn(axis.rows, clusterId);
+  const led = reigns.filter(({ value }) => value.leader !== 0);
+  const changes = led.filter(({ value }, at) => at > 0 && led[at - 1]?.value.leader !== value.leader);
+  const lineAt = (atUnixMs: number, className: string) => (
+    <span
+      key={atUnixMs}
+      className={cn('absolute inset-y-0 border-l', className)}
+      style={{ left: `${percentAt(atUnixMs, axis)}%` }}
+    />
+  );
   return (
-    <div aria-hidden className={cn(overPlots, 'overflow-hidden')}>
-      {timeTicks(recording).map((atUnixMs) => (
+    <>
+      {timeTicks(axis).map((atUnixMs) => lineAt(atUnixMs, 'border-line/70'))}
+      {events.map((event) => (
         <span
-          key={atUnixMs}
-          className="absolute inset-y-0 border-l border-line/70"
-          style={{ left: `${percentAt(atUnixMs, recording)}%` }}
+          key={`${event.fromUnixMs} ${event.text}`}
+          className={cn(
+            'absolute inset-y-0 border-l border-dashed',
+            event.isFault ? 'border-fault/70 bg-fault/10' : 'border-accent/70 bg-accent/6',
+          )}
+          style={placeOf(event, axis)}
         />
       ))}
-      {faults
-        .filter((period) => (period.toUnixMs ?? recording.toUnixMs) >= recording.fromUnixMs)
+      {reigns
+        .filter(({ value }) => value.leader === 0)
         .map((period) => (
           <span
-            key={period.faultId}
-            data-testid="fault-shade"
-            className="absolute inset-y-0 border-x border-dashed border-fault/70 bg-fault/12"
-            style={placeOf(
-              { fromUnixMs: period.fromUnixMs, toUnixMs: period.toUnixMs ?? recording.toUnixMs },
-              recording,
-            )}
-          />
-        ))}
-      {reigns
-        .filter(({ value }) => value === 0)
-        .map((whole) => (
-          <span
-            key={whole.fromUnixMs}
+            key={period.fromUnixMs}
             className="absolute inset-y-0 min-w-px bg-bad/18"
-            style={placeOf(whole, recording)}
+            style={placeOf(period, axis)}
           />
         ))}
-      {changes.length <= MOST_CHANGES &&
-        changes.map((atUnixMs) => (
-          <span
-            key={atUnixMs}
-            data-testid="leader-change"
-            className="absolute inset-y-0 border-l border-accent/70"
-            style={{ left: `${percentAt(atUnixMs, recording)}%` }}
-          />
-        ))}
-    </div>
+      {changes.length <= MOST_CHANGES && changes.map(({ fromUnixMs }) => lineAt(fromUnixMs, 'border-edge'))}
+    </>
   );
 });
-
-/** When a different node became leader, also after a time without one. */
-function changesOf(reigns: readonly Held<number | null>[]): readonly number[] {
-  const led = reigns.filter(({ value }) => value !== null && value !== 0);
-  return led.flatMap((reign, at) => {
-    const before = led[at - 1];
-    return before === undefined || before.value === reign.value ? [] : [reign.fromUnixMs];
-  });
-}

@@ -2,20 +2,29 @@
  * The lines of a chart. They use recharts' `Curve`, because its `Line` takes longer than one frame for all charts
  * (docs/internals/adr/0020-drawing.md).
  */
-import { memo, useContext } from 'react';
+import { memo, useMemo } from 'react';
 import { Curve } from 'recharts';
 import type { Recording } from '../live/recording.ts';
-import { figureAt } from '../live/rows.ts';
-import { useStore } from '../state/store.ts';
-import { EarlierContext, useShownRecording } from './chart-context.ts';
 import { type ChartLine, lineLook } from './chart-line.ts';
-import { highlightedGroup } from './highlight.ts';
+import { bridgesOf, dotsOf, HEIGHT, type Point, pointsOf, stripesOf, WIDTH } from './curves.ts';
+import type { Chart } from './use-chart.ts';
 
-/** `top` is the end of the value axis. */
-export function PlotLines({ lines, top }: { lines: readonly ChartLine[]; top: number }) {
-  const recording = useShownRecording();
-  const earlier = useContext(EarlierContext);
-  const highlighted = useStore(highlightedGroup);
+const pen = { fill: 'none', strokeLinecap: 'round', vectorEffect: 'non-scaling-stroke' } as const;
+
+export const PlotLines = memo(function PlotLines({ chart }: { chart: Chart }) {
+  const curves = useMemo(() => {
+    const curvesOf = (recording: Recording, lines: readonly ChartLine[]) =>
+      lines.map((line) => ({ line, points: pointsOf(recording, line, chart) }));
+    const main = chart.lines.filter(({ isMinor }) => !isMinor);
+    const minor = chart.lines.filter(({ isMinor }) => isMinor);
+    return {
+      main: curvesOf(chart.drawn, main),
+      minor: curvesOf(chart.drawn, minor),
+      ranges: chart.drawn === chart.recording ? [] : curvesOf(chart.recording, main),
+      earlier: chart.earlier === null ? [] : curvesOf(chart.earlier, main),
+    };
+  }, [chart]);
+  const { main, minor, ranges, earlier } = curves;
   // The SVG is stretched to the plot area, so the points do not depend on its size.
   return (
     <svg
@@ -24,60 +33,38 @@ export function PlotLines({ lines, top }: { lines: readonly ChartLine[]; top: nu
       preserveAspectRatio="none"
       overflow="visible"
     >
-      {lines.map((line) => (
-        <g key={line.series} opacity={isDimmed(line.group, highlighted) ? 0.14 : 1}>
-          {earlier !== null && line.isMinor !== true && (
-            <g opacity={0.55} strokeDasharray="5 4" data-testid="earlier-line">
-              <PlotLine line={line} top={top} recording={earlier} />
-            </g>
-          )}
-          <PlotLine line={line} top={top} recording={recording} />
+      {ranges.map(({ line, points }) => (
+        <Curve
+          key={line.series}
+          {...pen}
+          {...lineLook(line)}
+          points={points}
+          strokeOpacity={0.35 / Math.sqrt(ranges.length)}
+        />
+      ))}
+      {earlier.map((curve) => (
+        <g key={curve.line.series} opacity={0.55} strokeDasharray="5 4" data-testid="earlier-line">
+          <PlotLine {...curve} isCounter={false} />
         </g>
+      ))}
+      {[...minor, ...main].map((curve) => (
+        <PlotLine key={curve.line.series} {...curve} isCounter={chart.isCounter === true} />
+      ))}
+      {main.slice(0, -1).map(({ line, points }, place) => (
+        <path key={line.series} {...pen} {...lineLook(line)} d={stripesOf(points, place, main.length)} />
       ))}
     </svg>
   );
-}
+});
 
-/** Lines that belong to no node are never dimmed. */
-function isDimmed(group: number | null, highlighted: number | null): boolean {
-  return highlighted !== null && group !== null && group !== highlighted;
-}
-
-const PlotLine = memo(function PlotLine(props: { line: ChartLine; top: number; recording: Recording }) {
-  const { line, top, recording } = props;
-  const points = pointsOf(recording, line.series, top);
-  const look = { ...lineLook(line), fill: 'none', strokeLinecap: 'round', vectorEffect: 'non-scaling-stroke' } as const;
-  const dots = dotsOf(points);
+function PlotLine({ line, points, isCounter }: { line: ChartLine; points: Point[]; isCounter: boolean }) {
+  const look = { ...lineLook(line), ...pen };
+  const dots = line.isMinor ? '' : dotsOf(points);
   return (
     <>
       <Curve {...look} points={points} strokeLinejoin="round" />
-      {dots !== '' && line.isMinor !== true && <path {...look} d={dots} strokeWidth={4} />}
+      {dots !== '' && <path {...look} d={dots} strokeWidth={4} />}
+      {isCounter && <path {...look} d={bridgesOf(points)} strokeDasharray="2 5" />}
     </>
   );
-});
-
-const WIDTH = 1000;
-const HEIGHT = 100;
-
-/** Unknown values are gaps. Values outside the axis are drawn at its end. */
-export function pointsOf({ rows, fromUnixMs, toUnixMs }: Recording, series: string, top: number) {
-  return rows.map((row) => {
-    const value = row.t < fromUnixMs ? null : figureAt(row, series);
-    return {
-      x: tenth(((row.t - fromUnixMs) / (toUnixMs - fromUnixMs)) * WIDTH),
-      y: value === null ? null : tenth((1 - Math.min(1, Math.max(0, value / top))) * HEIGHT),
-    };
-  });
-}
-
-/** A path of the values that stand between two gaps, as a rare write's sync does. A line would hardly show them. */
-function dotsOf(points: ReturnType<typeof pointsOf>): string {
-  const isGap = (at: number) => (points[at]?.y ?? null) === null;
-  const lone = points.filter((_, at) => !isGap(at) && isGap(at - 1) && isGap(at + 1));
-  return lone.map(({ x, y }) => `M${x},${y}h0`).join('');
-}
-
-/** Rounds, to keep the SVG paths short. */
-function tenth(value: number): number {
-  return Math.round(value * 10) / 10;
 }

@@ -1,42 +1,41 @@
-import { useMemo } from 'react';
 import { useStore } from '../state/store.ts';
-import { formatClock, formatDay } from '../words/format.ts';
+import { cn } from '../ui/class-names.ts';
 import { timeAxis } from './axes.ts';
-import { panelColumns, pointedAt, useShownRecording } from './chart-context.ts';
-import { percentAt } from './time-axis.ts';
+import { pointedAt, useShownRecording } from './chart-context.ts';
+import { momentText, percentAt } from './time-axis.ts';
 
-const DAY_MS = 24 * 3_600_000;
-
-/** The labels of the time axis, and the time under the pointer. */
-export function TimeAxis() {
+/** The labels of a time axis, and the selected time. `className` must position it. */
+export function TimeAxis({ className }: { className: string }) {
   const recording = useShownRecording();
-  const at = useStore(pointedAt);
-  const { ticks, tickFormatter } = useMemo(() => timeAxis(recording), [recording]);
-  const isLong = recording.toUnixMs - recording.fromUnixMs > DAY_MS / 2;
+  const { ticks, tickFormatter } = timeAxis(recording);
   return (
-    <div className={`${panelColumns} h-6 text-2xs text-faint`}>
-      <span className="px-3.5 pt-0.5 text-right">{at === null ? 'latest figures' : 'figures at'}</span>
-      <div className="relative">
-        {recording.rows.length > 0 &&
-          ticks.map((t) => (
-            <span
-              key={t}
-              className="absolute top-0.5 -translate-x-1/2 whitespace-nowrap"
-              style={{ left: `${percentAt(t, recording)}%` }}
-            >
-              {tickFormatter(t)}
-            </span>
-          ))}
-        {at !== null && (
+    <div className={cn('@container h-4 text-2xs whitespace-nowrap text-faint', className)}>
+      {recording.rows.length > 0 &&
+        ticks.map((t) => (
           <span
-            data-testid="pointed-at"
-            className="absolute top-0 z-10 -translate-x-1/2 rounded bg-text px-1.5 py-px font-medium whitespace-nowrap text-bg"
-            style={{ left: `${percentAt(at, recording)}%` }}
+            key={t}
+            className={cn('absolute -translate-x-1/2', ticks.length > 4 && '@max-md:even:hidden')}
+            style={{ left: `${percentAt(t, recording)}%` }}
           >
-            {isLong && formatDay(at)} {formatClock(at)}
+            {tickFormatter(t)}
           </span>
-        )}
-      </div>
+        ))}
+      <PointedTime />
     </div>
+  );
+}
+
+function PointedTime() {
+  const [axis, at] = [useShownRecording(), useStore(pointedAt)];
+  if (at === null) return null;
+  const percent = percentAt(at, axis);
+  return (
+    <span
+      data-testid="pointed-at"
+      className="absolute rounded bg-text px-1.5 font-medium text-bg"
+      style={{ left: `${percent}%`, translate: `-${percent}%` }}
+    >
+      {momentText(at, axis)}
+    </span>
   );
 }

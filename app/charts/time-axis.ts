@@ -4,11 +4,14 @@ import { timeZone } from '../state/preferences.ts';
 import { formatClock, formatDay } from '../words/format.ts';
 
 const MINUTE_MS = 60_000;
+const HALF_DAY_MS = 12 * 60 * MINUTE_MS;
 
 /** About six ticks at round times in the selected time zone. */
 export function timeTicks({ fromUnixMs, toUnixMs }: Period): readonly number[] {
   const ticksOf = timeZone.store.get() === 'utc' ? utcTicks : localTicks;
-  return ticksOf(new Date(fromUnixMs), new Date(toUnixMs), 6).map(Number);
+  return ticksOf(new Date(fromUnixMs), new Date(toUnixMs), 6)
+    .map(Number)
+    .filter((tick) => tick % 1000 === 0);
 }
 
 /** Shows seconds only if the ticks need them. Midnight shows the date. */
@@ -16,6 +19,11 @@ export function tickText(atUnixMs: number, ticks: readonly number[]): string {
   const clock = formatClock(atUnixMs);
   if (clock === '00:00:00') return formatDay(atUnixMs);
   return ticks.every((tick) => tick % MINUTE_MS === 0) ? clock.slice(0, 5) : clock;
+}
+
+/** A moment on a long axis has its day. */
+export function momentText(atUnixMs: number, { fromUnixMs, toUnixMs }: Period): string {
+  return `${toUnixMs - fromUnixMs > HALF_DAY_MS ? `${formatDay(atUnixMs)} ` : ''}${formatClock(atUnixMs)}`;
 }
 
 /** The position of a time on the axis: 0 is the start, 100 the end. Times outside are moved to the nearest end. */

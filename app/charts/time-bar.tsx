@@ -2,7 +2,6 @@
 
 import { ChevronLeft, ChevronRight, Pause, Play, ZoomIn, ZoomOut } from 'lucide-react';
 import { memo, type ReactNode, type RefObject, useContext, useEffect } from 'react';
-import { formatDuration } from '../../cluster-node/contract/wording.ts';
 import type { Period } from '../../electron/contract/period.ts';
 import {
   choiceAround,
@@ -20,10 +19,11 @@ import { goToQuery, useLinkAtTime, useRouteQuery } from '../route/router.ts';
 import { engineNow, useNow } from '../state/clock.ts';
 import { timeZone } from '../state/preferences.ts';
 import { createStore, useStore } from '../state/store.ts';
+import { Busy } from '../ui/busy.tsx';
 import { Button } from '../ui/button.tsx';
 import { IconAction } from '../ui/icon-action.tsx';
 import { Segmented } from '../ui/segmented.tsx';
-import { formatClock, formatDay } from '../words/format.ts';
+import { formatAge, formatClock, formatDay } from '../words/format.ts';
 import { InquiryContext, pointedAt } from './chart-context.ts';
 import { GoToTime } from './go-to-time.tsx';
 
@@ -34,12 +34,12 @@ export const TimeBar = memo(function TimeBar(props: {
   choice: PeriodChoice;
   /** The cluster for which a fixed period can be explained. null: none. */
   clusterId: string | null;
-  legend: ReactNode;
-  isKnown: boolean;
+  aside: ReactNode;
+  isLoading: boolean;
   /** The shown recording. A ref, so that new data does not render the bar again. */
   latest: RefObject<Recording | null>;
 }) {
-  const { choice, clusterId, legend, isKnown, latest } = props;
+  const { choice, clusterId, aside, isLoading, latest } = props;
   const inquiry = useContext(InquiryContext);
   const linkTo = useLinkAtTime();
   const now = () => inquiry?.bundle?.toUnixMs ?? engineNow();
@@ -47,6 +47,11 @@ export const TimeBar = memo(function TimeBar(props: {
     if (choice.kind === 'latest') lastLatest.set(choice);
   }, [choice]);
   const go = (next: PeriodChoice) => goToQuery(choiceSettings(next));
+  // The page of incidents shows its table if the address has no period.
+  const showLatest = (lengthMs: number) =>
+    go(
+      inquiry === null ? { kind: 'latest', lengthMs } : fixedChoice({ fromUnixMs: now() - lengthMs, toUnixMs: now() }),
+    );
   const move = (to: (shown: Period) => PeriodChoice) => () => {
     const shown = latest.current;
     if (shown !== null) go(to(shown));
@@ -54,18 +59,18 @@ export const TimeBar = memo(function TimeBar(props: {
   const zoom = (factor: number) =>
     move((shown) => zoomed(shown, { factor, nowUnixMs: now(), around: pointedAt.get() }));
   return (
-    <div className="flex flex-wrap items-center gap-x-3 gap-y-1.5 px-3.5 pt-2 pb-1">
-      <h2 className="text-sm font-semibold">Over time</h2>
+    <div className="flex flex-wrap items-center gap-x-3 gap-y-1.5 px-3.5 pt-1.5 pb-1">
+      <h2 className="sr-only">Over time</h2>
       {!inquiry?.bundle && (
         <Segmented
           label="Latest"
           value={choice.kind === 'latest' ? choice.lengthMs : 0}
           options={latestLengths}
-          onChange={(lengthMs) => go({ kind: 'latest', lengthMs })}
+          onChange={showLatest}
         />
       )}
       <span className="-mx-1 flex">
-        <IconAction label="Earlier" disabled={!isKnown} onClick={move((shown) => shifted(shown, -0.5, now()))}>
+        <IconAction label="Earlier" onClick={move((shown) => shifted(shown, -0.5, now()))}>
           <ChevronLeft aria-hidden className="size-4" />
         </IconAction>
         <IconAction
@@ -75,10 +80,10 @@ export const TimeBar = memo(function TimeBar(props: {
         >
           <ChevronRight aria-hidden className="size-4" />
         </IconAction>
-        <IconAction label="Zoom in" disabled={!isKnown} onClick={zoom(0.5)}>
+        <IconAction label="Zoom in" onClick={zoom(0.5)}>
           <ZoomIn aria-hidden className="size-4" />
         </IconAction>
-        <IconAction label="Zoom out" disabled={!isKnown} onClick={zoom(2)}>
+        <IconAction label="Zoom out" onClick={zoom(2)}>
           <ZoomOut aria-hidden className="size-4" />
         </IconAction>
       </span>
@@ -88,7 +93,7 @@ export const TimeBar = memo(function TimeBar(props: {
         onMoment={(at) => goToQuery(choiceSettings(choiceAround(at, now()), Math.min(at, now())))}
       />
       {choice.kind === 'latest' ? (
-        <Button size="sm" disabled={!isKnown} onClick={move(fixedChoice)} data-testid="charts-pause">
+        <Button size="sm" disabled={isLoading} onClick={move(fixedChoice)} data-testid="charts-pause">
           <Pause aria-hidden className="size-3.5" /> Pause
         </Button>
       ) : (
@@ -100,7 +105,8 @@ export const TimeBar = memo(function TimeBar(props: {
         </a>
       )}
       <span className="ml-auto flex items-center gap-1">
-        {legend}
+        {isLoading && <Busy className="mr-2 text-xs">Loading…</Busy>}
+        {aside}
         <ZoneSwitch />
       </span>
     </div>
@@ -125,7 +131,7 @@ function Standing({ choice, onResume }: { choice: PeriodChoice & { kind: 'fixed'
         {isToday ? '' : `${formatDay(fromUnixMs)} `}
         {formatClock(fromUnixMs)} to {formatDay(toUnixMs) === formatDay(fromUnixMs) ? '' : `${formatDay(toUnixMs)} `}
         {formatClock(toUnixMs)} ·{' '}
-        <span className="font-medium text-text">{notice ?? `${formatDuration(Math.max(0, now - toUnixMs))} ago`}</span>
+        <span className="font-medium text-text">{notice ?? `${formatAge(now - toUnixMs)} ago`}</span>
       </span>
     </>
   );

@@ -1,87 +1,118 @@
-/** One chart of a panel: title, values at the moment under the pointer, and plot. */
-import { memo, type ReactNode, useCallback, useContext, useEffect, useMemo, useRef, useState } from 'react';
-import { figureAt, heldValues, type Row } from '../live/rows.ts';
+/** One chart of a panel: title, plot and legend. It can be opened large. */
+import { Maximize2 } from 'lucide-react';
+import { memo, type ReactNode, useCallback, useContext, useEffect, useRef, useState } from 'react';
 import { createStore, useStore } from '../state/store.ts';
+import { Button } from '../ui/button.tsx';
 import { cn } from '../ui/class-names.ts';
-import { topOf } from './axes.ts';
-import { EarlierContext, panelColumns, RecordingContext, useShownRecording } from './chart-context.ts';
-import { ChartFigures } from './chart-figures.tsx';
-import { type ChartLine, figureOf, isUnknown, lineName } from './chart-line.ts';
+import { Dialog } from '../ui/dialog.tsx';
+import { ControlsContext, onAxis, RecordingContext } from './chart-context.ts';
+import { figureNear, lineName } from './chart-line.ts';
+import { Crosshair } from './crosshair.tsx';
+import { EventLane } from './event-lane.tsx';
 import { ChartMenu } from './export/chart-menu.tsx';
+import { Legend, Values } from './legend.tsx';
 import { Plot } from './plot.tsx';
-import { placeOf } from './time-axis.ts';
+import { TimeAxis } from './time-axis-row.tsx';
+import { type Chart, type ChartSpec, useChart } from './use-chart.ts';
 
-export interface TimeChartProps {
-  title: string;
-  /** Unit of the recorded values. */
-  unit: string;
-  lines: readonly ChartLine[];
-  format: (value: number) => string;
-  /** End of the value axis. Default: the highest value, rounded up. */
-  max?: number;
-  /** The values are whole numbers. */
-  whole?: boolean;
-  /** `format` includes the unit: "61 %". */
-  saysUnit?: boolean;
-  /** As low as its figures allow, unless the panel has height to spare. */
-  isLow?: boolean;
-  /** Computes the drawn rows from the recorded ones. Must be the same function on each render. */
-  derive?: (rows: readonly Row[]) => readonly Row[];
+/** A `strip` shares the panel's time axis and height. Its latest values stand in a table beside it. */
+const plotHeights = { tile: 'h-40', strip: 'min-h-18 grow', large: 'h-[50vh]' };
+
+interface TimeChartProps {
+  /** Must be the same object on each render. */
+  readonly spec: ChartSpec;
+  readonly shape?: keyof typeof plotHeights;
 }
 
-export const TimeChart = memo(function TimeChart(props: TimeChartProps) {
-  const { title, unit, lines, format, derive, whole } = props;
-  const recorded = useShownRecording();
-  const recording = useMemo(
-    () => (derive === undefined ? recorded : { ...recorded, rows: derive(recorded.rows) }),
-    [derive, recorded],
-  );
-  const compared = useContext(EarlierContext);
-  const earlier = useMemo(
-    () => (compared && derive ? { ...compared, rows: derive(compared.rows) } : compared),
-    [derive, compared],
-  );
-  const rows = earlier === null ? recording.rows : [...recording.rows, ...earlier.rows];
-  const top = props.max ?? topOf(rows, lines, whole === true);
-  const isMeasured = rows.some((row) => lines.some(({ series }) => figureAt(row, series) !== null));
-  const chart = { title, unit, lines, format, top, recording };
+export const TimeChart = memo(function TimeChart({ spec, shape = 'tile' }: TimeChartProps) {
+  const { title, unit, lines } = spec;
+  const chart = useChart(spec);
+  const isLoading = useContext(RecordingContext) === null;
   const latest = useRef(chart);
   useEffect(() => {
     latest.current = chart;
   });
+  const isStrip = shape === 'strip';
   return (
-    <RecordingContext value={recording}>
-      <EarlierContext value={earlier}>
-        <figure
-          aria-label={summary(props, recording.rows.at(-1))}
-          className={cn(
-            panelColumns,
-            'relative grow border-t border-line',
-            !props.isLow && 'min-h-24 min-[1700px]:min-h-28',
-          )}
-        >
-          <div className={cn('flex flex-col pl-3.5', props.isLow ? 'py-1' : 'gap-1 py-2')}>
-            <div className="flex items-center gap-1.5 pr-1">
-              <h3 className="text-xs font-semibold whitespace-nowrap text-dim">{title}</h3>
-              {props.saysUnit !== true && <span className="truncate text-2xs text-faint">{unit}</span>}
-              <ChartMenu title={title} latest={latest} />
-            </div>
-            <ChartFigures lines={lines} format={format} />
-          </div>
-          {recording.rows.length > 0 && (
-            <InSight className="relative col-span-2">
-              {isMeasured && <Plot lines={lines} top={top} format={format} />}
-              <UnknownPeriods lines={lines} />
-            </InSight>
-          )}
-        </figure>
-      </EarlierContext>
-    </RecordingContext>
+    <figure
+      aria-label={isLoading ? `${title}, ${unit}. Loading.` : summary(chart)}
+      className={cn('flex min-w-0 flex-col', isStrip ? 'grow pb-1.5' : 'pt-1 pb-2.5')}
+    >
+      <div className={cn('flex items-center gap-1.5 pr-2', isStrip ? 'mb-0.5 pl-15' : 'mb-2 pl-3.5')}>
+        {shape !== 'large' && <h3 className="text-xs font-semibold whitespace-nowrap">{title}</h3>}
+        {spec.saysUnit !== true && (
+          <span className="text-2xs truncate text-faint">{spec.remark ? `${unit}, ${spec.remark}` : unit}</span>
+        )}
+        {isStrip && <Legend chart={chart} lines={lines} hasValues={false} className="ml-2" />}
+        <span className="ml-auto flex">
+          {shape !== 'large' && <Enlarge spec={spec} />}
+          <ChartMenu title={title} latest={latest} />
+        </span>
+      </div>
+      <InSight className={cn('relative', onAxis, plotHeights[shape])}>
+        {isLoading ? (
+          <div className="absolute inset-0 grid place-items-center rounded bg-raise text-2xs text-dim">Loading…</div>
+        ) : (
+          <>
+            <Plot chart={chart} />
+            <Crosshair renderValues={(at) => <Values chart={chart} at={at} />} />
+            {!isStrip && <TimeAxis className="absolute inset-x-0 top-full mt-1" />}
+          </>
+        )}
+      </InSight>
+      {!isStrip && <Legend chart={chart} lines={lines} hasValues={!isLoading} className="mt-6 px-3.5" />}
+    </figure>
   );
 });
 
-function summary({ title, unit, lines, format }: TimeChartProps, last: Row | undefined): string {
-  const latest = lines.map((line) => `${lineName(line)} ${figureOf(line, last, format)}`);
+const Enlarge = memo(function Enlarge({ spec }: { spec: ChartSpec }) {
+  const [isOpen, setIsOpen] = useState(false);
+  const controls = useContext(ControlsContext);
+  const label = `Open ${spec.title} large`;
+  return (
+    <>
+      <Button
+        look="ghost"
+        size="icon"
+        className="-my-1 size-6 text-faint"
+        aria-label={label}
+        title={label}
+        onClick={() => setIsOpen(true)}
+      >
+        <Maximize2 aria-hidden className="size-3" />
+      </Button>
+      <Dialog open={isOpen} onClose={() => setIsOpen(false)} size="full" title={spec.title}>
+        <div className="-mx-3.5">
+          {controls}
+          <EventLane />
+          <TimeChart spec={spec} shape="large" />
+        </div>
+      </Dialog>
+    </>
+  );
+});
+
+/** Charts side by side, as many as have room. */
+export function ChartGrid({ title, specs }: { title?: string; specs: readonly ChartSpec[] }) {
+  return (
+    <div className="@container border-t border-line pt-1.5">
+      {title && <h2 className="eyebrow px-3.5 pt-1">{title}</h2>}
+      <div
+        className={cn(
+          'grid @2xl:grid-cols-2',
+          specs.length % 3 === 0 ? '@4xl:grid-cols-3' : specs.length > 3 && '@7xl:grid-cols-4',
+        )}
+      >
+        {specs.map((spec) => (
+          <TimeChart key={spec.title} spec={spec} />
+        ))}
+      </div>
+    </div>
+  );
+}
+
+function summary({ title, unit, lines, format, recording: { rows } }: Chart): string {
+  const latest = lines.map((line) => `${lineName(line)} ${figureNear(line, { rows, at: null }, format)}`);
   return `${title}, ${unit}. Latest: ${latest.join(', ')}.`;
 }
 
@@ -105,36 +136,6 @@ function InSight({ className, children }: { className: string; children: ReactNo
   return (
     <div ref={watch} aria-hidden className={className}>
       {useStore(inSight) && children}
-    </div>
-  );
-}
-
-/**
- * Marks the times for which no line has data, including the time before the first row and after the last, unless it is
- * very short.
- */
-function UnknownPeriods({ lines }: { lines: readonly ChartLine[] }) {
-  const recording = useShownRecording();
-  const { rows, fromUnixMs, toUnixMs } = recording;
-  const lengthMs = toUnixMs - fromUnixMs;
-  const ends = [
-    { fromUnixMs, toUnixMs: rows[0]?.t ?? toUnixMs },
-    { fromUnixMs: rows.at(-1)?.t ?? toUnixMs, toUnixMs },
-  ].filter((end) => end.toUnixMs - end.fromUnixMs > lengthMs / 50);
-  const within = heldValues(rows, (row) => isUnknown(lines, row)).filter(({ value }) => value);
-  return (
-    <div className="absolute inset-y-0 right-[58px] left-0">
-      {[...within, ...ends].map((period) => (
-        <span
-          key={period.fromUnixMs}
-          className="hatched absolute inset-y-0.5 flex items-center justify-center overflow-hidden text-2xs text-faint"
-          style={placeOf(period, recording)}
-        >
-          {period.toUnixMs - period.fromUnixMs > lengthMs / 8 && (
-            <span className="rounded-sm bg-panel px-1.5">unknown</span>
-          )}
-        </span>
-      ))}
     </div>
   );
 }

@@ -55,12 +55,7 @@ export const JournalRow = memo(function JournalRow(props: RowProps) {
         {day !== today && `${day.slice(5)} `}
         {formatClock(line.atUnixMs, true)}
       </span>
-      <span
-        className="name truncate font-medium text-dim"
-        style={lane?.memberSlot == null ? undefined : { color: nodeColour(lane.memberSlot) }}
-      >
-        {line.identifier ?? lane?.name ?? line.sourceId}
-      </span>
+      <span className="name truncate font-medium text-dim">{line.identifier ?? lane?.name ?? line.sourceId}</span>
       {line.leftOut > 0 ? (
         <span className="col-span-2 truncate font-medium text-warn">
           ⋯ {plural(line.leftOut, 'line')} left out: too many to show

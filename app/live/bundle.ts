@@ -43,6 +43,12 @@ export function takeDroppedBundles(): void {
   window.addEventListener('drop', take);
 }
 
+/** The explanation whose period is nearest to this one. */
+export function explanationIn({ explanations }: Bundle, { fromUnixMs, toUnixMs }: Period) {
+  const distance = (one: Period) => Math.abs(one.fromUnixMs - fromUnixMs) + Math.abs(one.toUnixMs - toUnixMs);
+  return explanations.toSorted((a, b) => distance(a) - distance(b))[0] ?? null;
+}
+
 export function recordingIn(bundle: Bundle, keys: readonly string[], { fromUnixMs, toUnixMs }: Period): Recording {
   const rows = rowsOf(historyIn(bundle, { keys, fromUnixMs, toUnixMs, maxPoints: MAX_POINTS }));
   return {

@@ -1,21 +1,21 @@
 /**
- * The current sample of a host or node, or the last known one if it no longer answers. The time of observation tells
- * them apart.
+ * The current sample of a host or node, or the last known one if it no longer answers. The engine has judged
+ * which it is.
  */
 import type { HostView, NodeView } from '../../electron/contract/model.ts';
+import type { Seen } from '../ui/figures.tsx';
 
-interface KnownHost {
+interface KnownHost extends Seen {
   readonly sample: HostView['sample'];
-  readonly atUnixMs: number | null;
 }
 
 export function knownOfHost({ sample, sampledAtUnixMs, lastKnown }: HostView): KnownHost {
-  return sample === null && lastKnown !== null ? lastKnown : { sample, atUnixMs: sampledAtUnixMs };
+  return { sample, atUnixMs: sampledAtUnixMs, ...lastKnown, isCurrent: sample !== null };
 }
 
-/** Observed at the node's `observedAtUnixMs`. */
-export function knownOfNode(node: NodeView): Pick<NodeView, 'service' | 'sample' | 'writesPerSecond'> {
-  return node.lastKnown ?? node;
+export function knownOfNode(node: NodeView): Pick<NodeView, 'service' | 'sample'> & Seen {
+  const { service, sample } = node.lastKnown ?? node;
+  return { service, sample, atUnixMs: node.observedAtUnixMs, isCurrent: node.service !== null };
 }
 
 /** Only hosts with a node have an agent. The others send no samples, and nothing is wrong with that. */

@@ -1,9 +1,7 @@
 /** How a node is shown. Only a node that the engine has diagnosed has a colour of trouble. */
 import type { Diagnosis } from '../../electron/contract/diagnoses.ts';
 import type { ClusterView, NodeView } from '../../electron/contract/model.ts';
-import { useSecond } from '../state/clock.ts';
 import { useEngineReached } from '../state/connection.ts';
-import { conditionAt } from './shown-health.ts';
 
 export interface NodeState {
   readonly condition: NodeView['condition'];
@@ -32,15 +30,9 @@ const words: Readonly<Partial<Record<Diagnosis['kind'], string>>> = {
 };
 
 /** `isCurrent` false: the engine does not answer, so its diagnoses are old. */
-export function nodeStateOf(
-  node: NodeView,
-  cluster: Pick<ClusterView, 'diagnoses'>,
-  at: { nowUnixMs: number; isCurrent: boolean },
-): NodeState {
-  const condition = conditionAt(node, at.nowUnixMs);
-  const diagnoses = at.isCurrent
-    ? (cluster.diagnoses ?? []).filter(({ nodeIds }) => nodeIds.includes(node.nodeId))
-    : [];
+export function nodeStateOf(node: NodeView, cluster: Pick<ClusterView, 'diagnoses'>, isCurrent: boolean): NodeState {
+  const condition = isCurrent ? node.condition : 'unknown';
+  const diagnoses = isCurrent ? (cluster.diagnoses ?? []).filter(({ nodeIds }) => nodeIds.includes(node.nodeId)) : [];
   const [worst] = diagnoses;
   return {
     condition,
@@ -56,5 +48,5 @@ export function washOf({ trouble }: NodeState): string | false {
 }
 
 export function useNodeState(node: NodeView, cluster: ClusterView): NodeState {
-  return nodeStateOf(node, cluster, { nowUnixMs: useSecond(), isCurrent: useEngineReached() });
+  return nodeStateOf(node, cluster, useEngineReached());
 }

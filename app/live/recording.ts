@@ -2,7 +2,7 @@
  * The recorded samples of a period, updated while a screen shows them. A period within the latest hour is updated
  * every second. A longer one is requested from the history again and again, and a fixed one only once.
  */
-import { startTransition, useEffect, useState } from 'react';
+import { startTransition, useEffect, useMemo, useState } from 'react';
 import type { Period } from '../../electron/contract/period.ts';
 import { engineNow } from '../state/clock.ts';
 import type { EngineClient } from '../state/connection.ts';
@@ -16,6 +16,8 @@ export interface Recording extends Period {
   readonly rows: readonly Row[];
   /** Says what is missing and why. null: nothing. */
   readonly notice: string | null;
+  /** It is of the previous period, while the wanted one is being loaded. */
+  readonly isOutdated?: boolean;
 }
 
 /** The longest period that the subscription covers. */
@@ -43,17 +45,20 @@ function keep(question: string, recording: Recording): void {
  */
 export function useRecording(keys: readonly string[], choice: PeriodChoice | null): Recording | null {
   const question = JSON.stringify([keys, choice]);
-  const [recording, setRecording] = useState<Recording | null>(null);
+  const [answer, setAnswer] = useState<{ question: string; keys: readonly string[]; recording: Recording } | null>(
+    null,
+  );
   useEffect(() => {
     const [wanted, period] = JSON.parse(question) as [string[], PeriodChoice | null];
     if (period === null) return;
     const show = (next: Recording) => {
       keep(question, next);
-      startTransition(() => setRecording(next));
+      startTransition(() => setAnswer({ question, keys: wanted, recording: next }));
     };
     const fail = (error: unknown) => {
       const { message: notice } = failureOf(error);
-      startTransition(() => setRecording((before) => before && { ...before, notice }));
+      const known = kept.get(question) ?? { rows: [], ...(period.kind === 'fixed' ? period : latest(period.lengthMs)) };
+      startTransition(() => setAnswer({ question, keys: wanted, recording: { ...known, notice } }));
     };
     const before = kept.get(question);
     if (before !== undefined) show(before);
@@ -61,7 +66,12 @@ export function useRecording(keys: readonly string[], choice: PeriodChoice | nul
       ? followLatest(wanted, period.lengthMs, { show, fail })
       : followHistory(wanted, period, { show, fail });
   }, [question]);
-  return choice === null ? null : recording;
+  const isUsable =
+    choice !== null && (answer?.question === question || keys.every((key) => answer?.keys.includes(key)));
+  return useMemo(() => {
+    if (answer === null || !isUsable) return null;
+    return answer.question === question ? answer.recording : { ...answer.recording, isOutdated: true };
+  }, [answer, isUsable, question]);
 }
 
 interface Reader {
@@ -77,8 +87,9 @@ function followLatest(keys: string[], windowMs: number, { show, fail }: Reader):
     onValue: (batch) => {
       rows = applyBatch(rows, batch, windowMs);
       if (batch.reset) notice = batch.notice;
-      const toUnixMs = rows.at(-1)?.t ?? engineNow();
-      show({ rows, fromUnixMs: toUnixMs - windowMs, toUnixMs, notice });
+      const toUnixMs = rows.at(-1)?.t;
+      // An engine that has just started has not recorded a second yet.
+      if (toUnixMs !== undefined) show({ rows, fromUnixMs: toUnixMs - windowMs, toUnixMs, notice });
     },
     onError: fail,
     whenItEnds: 'reopen',

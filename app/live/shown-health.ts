@@ -1,16 +1,10 @@
 /** A cluster's health for display. While the engine does not answer, it is unknown, never green. */
 import { useMemo } from 'react';
-import type { ClusterView, NodeView } from '../../electron/contract/model.ts';
+import type { ClusterView } from '../../electron/contract/model.ts';
 import { useEngineReached } from '../state/connection.ts';
 import { useStore } from '../state/store.ts';
 import { formatClock } from '../words/format.ts';
-import { freshnessOf } from '../words/freshness.ts';
 import { fleet } from './fleet.ts';
-
-/** A busy host leaves the engine's level alone, because scripts rely on that. On a screen it is not green. */
-export function shownLevel({ level, overload }: ClusterView['health']): ClusterView['health']['level'] {
-  return level === 'ok' && overload !== undefined ? 'warn' : level;
-}
 
 export function useHealth(cluster: ClusterView): ClusterView['health'] {
   const reached = useEngineReached();
@@ -19,7 +13,7 @@ export function useHealth(cluster: ClusterView): ClusterView['health'] {
   return useMemo(
     () =>
       reached
-        ? { ...health, level: shownLevel(health) }
+        ? { ...health, level: health.shownLevel ?? health.level }
         : {
             level: 'unknown',
             headline: 'Unknown: the engine does not answer.',
@@ -27,20 +21,4 @@ export function useHealth(cluster: ClusterView): ClusterView['health'] {
           },
     [reached, health, knownAt],
   );
-}
-
-/**
- * Whether it is known which node leads, or that none does. If fewer nodes than a quorum answer, the others may have a
- * leader.
- */
-export function isLeaderKnown({ leader, quorum }: Pick<ClusterView, 'leader' | 'quorum'>): boolean {
-  return leader !== null || quorum.tolerates !== null;
-}
-
-/** A node's condition as the engine judged it. Unknown if that judgement is no longer fresh. */
-export function conditionAt(
-  node: Pick<NodeView, 'condition' | 'observedAtUnixMs'>,
-  nowUnixMs: number,
-): NodeView['condition'] {
-  return freshnessOf(node.observedAtUnixMs, nowUnixMs) === 'fresh' ? node.condition : 'unknown';
 }

@@ -90,8 +90,7 @@ function Result(props: { operation: Operation; cluster: ClusterView | null; isNe
     >
       <StepMark state={state} className="size-4" />
       <p className="name min-w-0 flex-1 [overflow-wrap:anywhere]">
-        <b className="font-semibold">{title}</b>
-        {cluster !== null && <span className="text-dim"> on {cluster.name}</span>}
+        <Title title={title} clusterName={cluster?.name} />
         <span className="text-dim"> · {sayHow(operation)}</span>
       </p>
       {running && (
@@ -114,12 +113,21 @@ function Result(props: { operation: Operation; cluster: ClusterView | null; isNe
   );
 }
 
+/** Names the cluster once. */
+function Title({ title, clusterName }: { title: string; clusterName: string | null | undefined }) {
+  return (
+    <>
+      <b className="font-semibold">{title}</b>
+      {clusterName && !title.split(' ').includes(clusterName) && <span className="text-dim"> in {clusterName}</span>}
+    </>
+  );
+}
+
 function LateResult({ id, title, clusterName, error }: LateFailure) {
   return (
     <article className="grid grid-cols-[minmax(0,1fr)_auto] items-center gap-x-3 border-line bg-panel px-5 py-1.5 not-first:border-t">
       <p className="name line-clamp-2 [overflow-wrap:anywhere]">
-        <b className="font-semibold">{title}</b>
-        {clusterName && <span className="text-dim"> on {clusterName}</span>}
+        <Title title={title} clusterName={clusterName} />
       </p>
       <Button look="ghost" size="icon" aria-label={`Dismiss ${title}`} onClick={() => dismissLateFailure(id)}>
         <X aria-hidden className="size-3.5" />

@@ -1,7 +1,6 @@
 import { ArrowLeft, ArrowRight, Keyboard, Monitor, Moon, Search, Settings, Sun } from 'lucide-react';
 import { type ReactNode, useSyncExternalStore } from 'react';
 import { fleet } from '../live/fleet.ts';
-import { shownLevel } from '../live/shown-health.ts';
 import { formatRoute, type Route } from '../route/route.ts';
 import { useLinkAtTime } from '../route/router.ts';
 import { useEngineReached } from '../state/connection.ts';
@@ -60,7 +59,10 @@ export function Sidebar({ route }: { route: Route }) {
         <span className="text-xs text-faint">{snapshot !== null && plural(snapshot.hosts.length, 'host')}</span>
       </Entry>
       <Entry
-        href={linkTo({ screen: 'incidents', ...(shown && { clusterId: shown.clusterId }) })}
+        href={(route.screen === 'incidents' ? formatRoute : linkTo)({
+          screen: 'incidents',
+          ...(shown && { clusterId: shown.clusterId }),
+        })}
         current={route.screen === 'incidents' || route.screen === 'bundle'}
       >
         Incidents
@@ -80,7 +82,10 @@ export function Sidebar({ route }: { route: Route }) {
           current={route.screen === 'cluster' && route.clusterId === cluster.clusterId}
         >
           <span className="flex min-w-0 items-center gap-2">
-            <HealthIcon level={reached ? shownLevel(cluster.health) : 'unknown'} className="size-3.5" />
+            <HealthIcon
+              level={reached ? (cluster.health.shownLevel ?? cluster.health.level) : 'unknown'}
+              className="size-3.5"
+            />
             <span className="truncate">{cluster.name}</span>
           </span>
           <span className="text-xs text-faint">{cluster.nodes.length}</span>

@@ -1,9 +1,11 @@
 import { Check, Copy } from 'lucide-react';
 import { useState } from 'react';
+import { Button } from './button.tsx';
 import { IconAction } from './icon-action.tsx';
 
 /** Copies a text to the clipboard and shows whether that worked. */
-export function CopyButton({ label, text, disabled = false }: { label: string; text: string; disabled?: boolean }) {
+export function CopyButton(props: { label: string; text: string; disabled?: boolean; showsLabel?: boolean }) {
+  const { label, text, disabled = false } = props;
   /** The result for the text that was copied last. */
   const [copied, setCopied] = useState<{ text: string; worked: boolean } | null>(null);
   const copy = async () => {
@@ -15,9 +17,21 @@ export function CopyButton({ label, text, disabled = false }: { label: string; t
   };
   const result = copied?.text === text ? copied : null;
   const said = result === null ? label : result.worked ? `${label}: copied` : `${label}: the browser did not allow it`;
+  const icon = result?.worked ? (
+    <Check aria-hidden className="size-4 text-ok" />
+  ) : (
+    <Copy aria-hidden className="size-4" />
+  );
+  const action = { disabled, onClick: () => void copy() };
+  if (props.showsLabel)
+    return (
+      <Button size="sm" className="shrink-0" {...action}>
+        {icon} {said}
+      </Button>
+    );
   return (
-    <IconAction label={said} disabled={disabled} onClick={() => void copy()}>
-      {result?.worked ? <Check aria-hidden className="size-4 text-ok" /> : <Copy aria-hidden className="size-4" />}
+    <IconAction label={said} {...action}>
+      {icon}
     </IconAction>
   );
 }

@@ -1,10 +1,17 @@
 import { Dialog as Base } from '@base-ui/react/dialog';
 import { X } from 'lucide-react';
-import { type ComponentProps, type ReactNode, useEffect, useState } from 'react';
+import { type ComponentProps, type ReactNode, useEffect, useRef, useState } from 'react';
 import { Button } from './button.tsx';
 import { cn } from './class-names.ts';
 
-const widths = { sm: 'w-[440px]', md: 'w-[600px]', lg: 'w-[860px]', xl: 'w-[1080px]' };
+const widths = { sm: 'w-[440px]', md: 'w-[600px]', lg: 'w-[860px]', xl: 'w-[1080px]', full: 'w-screen' };
+
+const FIELDS = ':is(input:not([type=hidden], [type=range], [tabindex="-1"]), select, textarea):enabled:not([readonly])';
+
+function firstField(popup: HTMLElement | null): HTMLElement | undefined {
+  const fields = [...(popup?.querySelectorAll<HTMLElement>(FIELDS) ?? [])];
+  return fields.find((field) => field.checkVisibility() && !field.matches('[type=radio]:not(:checked)'));
+}
 
 /** Falsy: no button. `isAside`: it stands at the left. */
 export type DialogButton =
@@ -14,7 +21,7 @@ export type DialogButton =
   | undefined;
 
 /**
- * A modal dialog. Esc and the close button close it, focus stays inside, and the footer is always visible. One that
+ * A modal dialog that opens on its first field. Esc and the close button close it, focus stays inside, and the footer is always visible. One that
  * changes something is a `ChangeDialog`.
  */
 export function Dialog(props: {
@@ -32,6 +39,7 @@ export function Dialog(props: {
 }) {
   // Built when first opened, because a closed dialog costs as much rendering time as a chart.
   const [isBuilt, setIsBuilt] = useState(false);
+  const popup = useRef<HTMLDivElement>(null);
   useEffect(() => {
     // Built closed first, so that the opening animation runs the first time too.
     if (props.open) queueMicrotask(() => setIsBuilt(true));
@@ -52,6 +60,8 @@ export function Dialog(props: {
       <Base.Portal>
         <Base.Backdrop className="fixed inset-0 z-40 bg-shade transition-opacity duration-150 data-[ending-style]:opacity-0 data-[starting-style]:opacity-0" />
         <Base.Popup
+          ref={popup}
+          initialFocus={() => firstField(popup.current) ?? true}
           // It would cover the page that a link leads to.
           onClick={({ target }) => target instanceof Element && target.closest('a[href^="#/"]') && props.onClose()}
           className={cn(

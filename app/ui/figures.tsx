@@ -1,16 +1,26 @@
 /** Figures and their age. Old figures are grey, with the age shown once per row. Unknown figures are hatched. */
 import type { ReactNode } from 'react';
 import { useAtNow, useNow } from '../state/clock.ts';
+import { useEngineReached } from '../state/connection.ts';
 import { formatAge, formatCountdown } from '../words/format.ts';
-import { freshnessOf } from '../words/freshness.ts';
 import { cn } from './class-names.ts';
 
-/** The age of an old figure. `always` shows it for fresh figures too. */
-export function Age({ at, always = false }: { at: number | null; always?: boolean }) {
-  const age = useAtNow((now) =>
-    at === null || (!always && freshnessOf(at, now) === 'fresh') ? null : formatAge(now - at),
-  );
+/** When something was observed, and whether the engine counts that as current. */
+export interface Seen {
+  readonly atUnixMs: number | null;
+  readonly isCurrent: boolean;
+}
+
+/** Nothing is current while the engine does not answer. */
+const useIsCurrent = ({ isCurrent }: Seen) => useEngineReached() && isCurrent;
+
+export function Age({ at }: { at: number | null }) {
+  const age = useAtNow((now) => (at === null ? null : formatAge(now - at)));
   return age === null ? null : <span className="ml-1.5 text-2xs whitespace-nowrap text-faint">{age} ago</span>;
+}
+
+export function AgeIfOld({ seen }: { seen: Seen }) {
+  return useIsCurrent(seen) ? null : <Age at={seen.atUnixMs} />;
 }
 
 /** An age within a sentence: "52 s ago". */
@@ -28,10 +38,10 @@ export function Unknown({ at = null, className }: { at?: number | null; classNam
 }
 
 /** `value` null: unknown. An old value is grey. Its age is shown once per row, not here. */
-export function Figure(props: { value: ReactNode; at: number | null; unit?: string }) {
-  const { value, at, unit } = props;
-  const isFresh = useAtNow((now) => freshnessOf(at, now) === 'fresh');
-  if (value === null || at === null) return <Unknown />;
+export function Figure(props: { value: ReactNode; seen: Seen; unit?: string }) {
+  const { value, seen, unit } = props;
+  const isFresh = useIsCurrent(seen);
+  if (value === null || seen.atUnixMs === null) return <Unknown />;
   return (
     <span className={cn('whitespace-nowrap', !isFresh && 'text-faint **:text-faint')}>
       {value}
@@ -46,9 +56,9 @@ export function Countdown({ to, className }: { to: number; className?: string })
 }
 
 /** A percentage with a bar. `isHigh`: it is highlighted. */
-export function Share({ ratio, at, isHigh = false }: { ratio: number | null; at: number | null; isHigh?: boolean }) {
-  const isFresh = useAtNow((now) => freshnessOf(at, now) === 'fresh');
-  if (ratio === null || at === null) return <Unknown />;
+export function Share({ ratio, seen, isHigh = false }: { ratio: number | null; seen: Seen; isHigh?: boolean }) {
+  const isFresh = useIsCurrent(seen);
+  if (ratio === null || seen.atUnixMs === null) return <Unknown />;
   const high = isFresh && isHigh;
   return (
     <span className={cn('inline-flex items-center gap-2 whitespace-nowrap', !isFresh && 'text-faint')}>

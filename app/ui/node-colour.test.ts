@@ -5,6 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { LIGHT_FROM } from './node-colour.ts';
 
 type Triple = readonly [number, number, number];
 type Matrix = readonly [Triple, Triple, Triple];
@@ -46,9 +47,9 @@ const perceived = (sight: Matrix, colour: Triple) => {
 describe.each(['light', 'dark'] as const)('in the %s theme', (theme) => {
   const nodes = Array.from({ length: 9 }, (_, at) => colourOf(`n${at + 1}`, theme));
 
-  it.each(Object.entries(sights))('all nine stay apart with %s, and the first five well', (_, sight) => {
+  it.each(Object.entries(sights))('all nine stay apart with %s, and the first seven well', (_, sight) => {
     expect(closest(nodes, sight)).toBeGreaterThan(0.06);
-    expect(closest(nodes.slice(0, 5), sight)).toBeGreaterThan(0.1);
+    expect(closest(nodes.slice(0, 7), sight)).toBeGreaterThan(0.11);
   });
 
   it('none has the hue of a colour that means trouble', () => {
@@ -56,9 +57,12 @@ describe.each(['light', 'dark'] as const)('in the %s theme', (theme) => {
       for (const node of nodes) expect(degreesBetween(node, colourOf(trouble, theme))).toBeGreaterThan(40);
   });
 
-  it('have enough contrast with the background and with text on them', () => {
-    for (const behind of ['panel', 'bg'])
-      for (const node of nodes) expect(contrast(node, colourOf(behind, theme))).toBeGreaterThan(4.5);
+  it('have the contrast that WCAG asks of a line on a panel, and of text on them', () => {
+    for (const node of nodes) {
+      const [lightness] = perceived(sights['full colour vision'] as Matrix, node);
+      expect(contrast(node, colourOf('panel', theme))).toBeGreaterThan(3);
+      expect(contrast(node, lightness < LIGHT_FROM ? [1, 1, 1] : [0, 0, 0])).toBeGreaterThan(4.5);
+    }
   });
 });
 

@@ -2,3 +2,11 @@
 export function nodeColour(memberSlot: number): string {
   return `var(--color-n${((Math.max(1, memberSlot) - 1) % 9) + 1})`;
 }
+
+/** From this lightness in Oklab on, black is easier to read on a colour than white. */
+export const LIGHT_FROM = 0.57;
+
+/** Black or white, for text on a colour. */
+export function inkOn(colour: string): string {
+  return `oklch(from ${colour} clamp(0, (${LIGHT_FROM} - l) * 1000, 1) 0 0)`;
+}

@@ -22,12 +22,12 @@ export function formatMs(ms: number): string {
   if (ms === 0) return '0';
   if (ms < 1) return ms.toFixed(2);
   if (ms < 10) return ms.toFixed(1);
-  return ms.toFixed(0);
+  return formatCount(ms);
 }
 
-/** An age: "0.3 s", "12 s", "4 min", "2 h". Negative ages, from clocks that disagree, count as 0. */
+/** An age: "12 s", "4 min", "2 h". Negative ages, from clocks that disagree, count as 0. */
 export function formatAge(ms: number): string {
-  return ms < 10_000 ? `${(Math.max(0, ms) / 1000).toFixed(1)} s` : formatDuration(roughly(ms));
+  return ms < 500 ? '0 s' : formatDuration(roughly(ms));
 }
 
 /** Time left: "00:41", "1:02:05". Rounds up, so that it shows 00:00 only at the end. */

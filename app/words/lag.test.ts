@@ -2,14 +2,10 @@ import { expect, it } from 'vitest';
 import { lagInWords } from './lag.ts';
 
 it.each([
-  [null, 'follower', 100, null],
-  [0, 'leader', 100, 'in sync'],
-  [60, 'leader', 100, '60 behind'],
-  [0, 'follower', null, 'in sync'],
-  [50, 'follower', 100, 'in sync'],
-  [51, 'follower', 100, '51 behind'],
-  [0, 'minority', 100, null],
-  [1, 'follower', null, '1 behind'],
-] as const)('%s slots behind as %s under %s writes/s reads "%s"', (behindSlots, condition, rate, words) => {
-  expect(lagInWords({ behindSlots, condition }, { writesPerSecond: rate })).toBe(words);
+  [undefined, 'follower', null],
+  [{ slot: 9, lagSlots: 0 }, 'leader', 'in sync'],
+  [{ slot: 9, lagSlots: 60 }, 'minority', '60 behind'],
+  [{ slot: 9, lagSlots: 0 }, 'minority', null],
+] as const)('%j as %s reads "%s"', (position, condition, words) => {
+  expect(lagInWords({ position, condition })).toBe(words);
 });

@@ -11,7 +11,7 @@ const app = join(root, 'dist/app');
 const runs = hasChromium && existsSync(join(app, 'index.html'));
 const PATIENCE = { timeout: 20_000 };
 /** These never look the same a second later. */
-const moving = ['Host CPU', 'Commit latency', 'Writes', 'Disk sync'];
+const moving = ['Host CPU', 'Commit latency', 'Disk sync'];
 
 describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
   let engine: Awaited<ReturnType<typeof serveFakeEngine>>;
@@ -22,7 +22,7 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
   beforeAll(async () => {
     engine = await serveFakeEngine({ app, port: 0, scenario: 'healthy' });
     browser = await launchBrowser();
-    opened = await openConsole(browser, engine.url, { colorScheme: 'dark', width: 1280, height: 900 });
+    opened = await openConsole(browser, engine.url, { colorScheme: 'dark', width: 1280, height: 800 });
     page = opened.page;
     await page.goto(`${engine.url}/#/cluster/c-orders01/charts`);
   });
@@ -34,7 +34,7 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
   const at = (id: string) => page.getByTestId(id);
 
   it('are at rest while they are out of sight', async () => {
-    const [first, last] = [/^Requests, per second/, 'Disk used'].map((title) =>
+    const [first, last] = [/^Requests, per second/, 'Host CPU'].map((title) =>
       page.getByRole('figure', { name: title }),
     );
     const isDrawn = (chart: typeof first) => chart?.getByTestId('plot').count();
@@ -48,12 +48,13 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
   it('point at one moment and look closer at a period, by mouse', async () => {
     // Else the axis moves on under the mouse.
     await at('charts-pause').click();
-    const { x, width } = (await at('crosshair').boundingBox()) ?? { x: 0, width: 0 };
     const chart = page.getByRole('figure', { name: 'CPU' });
     await chart.scrollIntoViewIfNeeded();
-    const y = ((await chart.boundingBox())?.y ?? 0) + 40;
+    const { x, width, y: top } = (await chart.getByTestId('crosshair').boundingBox())!;
+    const y = top + 40;
     await page.mouse.move(x + width / 2, y);
-    await expect.poll(() => at('pointed-at').innerText(), PATIENCE).toMatch(/^\d\d:\d\d:\d\d$/);
+    await expect.poll(() => at('pointed-at').first().innerText(), PATIENCE).toMatch(/^\d\d:\d\d:\d\d$/);
+    expect((await at('chart-values').innerText()).match(/host-\d/g)).toHaveLength(5);
     await page.mouse.down();
     await page.mouse.move(x + width * 0.7, y, { steps: 4 });
     await page.mouse.up();
@@ -64,6 +65,19 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
     // A fifth of five minutes, by the pixel.
     await expect.poll(() => shownMs() / 60_000, PATIENCE).toBeCloseTo(1, 1);
     await at('charts-resume').click();
+  });
+
+  it('open large, and show one node alone after a click in the legend', async () => {
+    await page.getByRole('button', { name: 'Open Host CPU large' }).click();
+    const dialog = page.getByRole('dialog');
+    const curves = () => dialog.locator('path.recharts-curve').count();
+    await expect.poll(() => dialog.locator('input:focus').count(), PATIENCE).toBe(1);
+    for (const count of [1, 5]) {
+      await dialog.getByRole('button', { name: /^host-2/ }).click();
+      await expect.poll(curves, PATIENCE).toBe(count);
+    }
+    await page.keyboard.press('Escape');
+    await dialog.waitFor({ state: 'detached' });
   });
 
   it('go to a time that is typed, and say so if it is none', async () => {
@@ -87,7 +101,7 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
     const clock = (await page.evaluate('new Date(Date.now() - 300_000).toTimeString().slice(0, 8)')) as string;
     await field.fill(clock);
     await field.press('Enter');
-    await expect.poll(() => at('pointed-at').innerText(), PATIENCE).toBe(clock);
+    await expect.poll(() => at('pointed-at').first().innerText(), PATIENCE).toBe(clock);
     await at('charts-resume').click();
   });
 

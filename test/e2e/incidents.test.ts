@@ -62,7 +62,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
   }
   /** The lines of a chart. Their points do not depend on the size of the window. */
   async function linesOf(page: Page): Promise<string[]> {
-    const chart = page.getByRole('figure', { name: /^Host CPU/ });
+    const chart = page.getByRole('figure', { name: /^Host CPU/ }).last();
     // The cause moves the charts when it arrives.
     await page.getByTestId('cause-sentence').waitFor(PATIENCE);
     const lines = chart.locator('path.recharts-curve');
@@ -230,6 +230,8 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
       notes: [{ text: NOTE }],
       explanation: { verdict: 'explained' },
     });
+    const ticket = await commands.callQuickly(['incident', 'show', String(outage.incidentId), '--markdown']);
+    expect(ticket.stdout).toMatch(/^# Writes stopped: [^]*\n## Timeline\n/);
     const file = join(stateDir, 'public.incident');
     await synod('incident', 'export', '--from', '1h', '--out', file, '--replace-addresses');
     const { attachments } = await readBundle(new Blob([readFileSync(file)]));

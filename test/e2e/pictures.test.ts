@@ -53,6 +53,7 @@ const screens = [
   ...clusterTabs.map((tab) => `cluster/c-orders01/${tab}` as const),
   ...hostTabs.map((tab) => `host/h-host0001/${tab}` as const),
   'incidents',
+  'incidents?last=5m',
   'audit',
   'settings',
   'gallery',
@@ -85,7 +86,7 @@ describe.skipIf(!hasChromium || !existsSync(join(app, 'index.html')))('each scre
     for (const screen of isOther ? ['gallery'] : screens) {
       await page.setViewportSize({ width, height: screen === 'gallery' ? GALLERY_HEIGHT : 900 });
       await page.goto(`${engine.url}/#/${screen}`);
-      const name = `${screen.replace(/\/[ch]-\w+\//, '-')}-${colorScheme}-${width}.png`;
+      const name = `${screen.replace(/\/[ch]-\w+\//, '-').replace(/\?.*/, '-period')}-${colorScheme}-${width}.png`;
       await expectSame(page, name).catch(async (error: unknown) => {
         await context.close();
         skip(browser.version() !== version, allowedSkips.otherChromium);

@@ -55,9 +55,20 @@ try {
 
   await page.emulateMedia({ colorScheme: 'dark' });
   await openTab(page, 'Overview');
-  await synod('fault', 'inject', 'partition', 'leader', '--ttl', '90');
+  await synod('fault', 'inject', 'partition', 'leader', '--ttl', '30');
   await page.waitForTimeout(25_000);
   await picture('desktop');
+
+  // The partition's incident must be over before the next one begins.
+  await page.waitForTimeout(50_000);
+  for (const { disk } of lab.hosts.slice(1)) await disk.fail({ flushMs: 300 });
+  await page.waitForTimeout(25_000);
+  for (const { disk } of lab.hosts.slice(1)) await disk.fail({});
+  await page.waitForTimeout(25_000);
+  await openTab(page, 'Incidents');
+  await page.getByTestId('incident-list').getByRole('link').first().click();
+  await page.getByTestId('evidence-chart').getByTestId('plot').nth(2).waitFor();
+  await picture('incident');
 } finally {
   await writes?.stop();
   server.process.kill('SIGINT');

@@ -1,4 +1,4 @@
-/** Browses folders on the engine's computer. With `onPick`, backups can be selected. */
+/** Browses folders on the computer where Synod runs. With `onPick`, backups can be selected. */
 import { useQuery } from '@tanstack/react-query';
 import { CornerLeftUp, FileArchive, Folder } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
@@ -40,7 +40,7 @@ export function FolderView(props: {
     <div className="grid gap-2">
       <FailureNote failure={failure} />
       <p className="text-xs text-dim">
-        <code className="font-mono text-text">{shown.folder}</code> on the engine's computer
+        <code className="font-mono text-text">{shown.folder}</code> on the computer where Synod runs
       </p>
       <ul className="max-h-56 overflow-y-auto rounded-lg border border-line bg-bg" aria-label={`In ${shown.folder}`}>
         {shown.parent !== null && (

@@ -91,7 +91,7 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
       />
       <AreaField
         label="Cluster file"
-        hint="Paths in it are on the engine's computer, and begin with / or ~."
+        hint="Paths in it are on the computer where Synod runs, and begin with / or ~."
         className="[&_textarea]:h-[44vh]"
         placeholder={cluster === null ? EXAMPLE : ''}
         maxLength={MAX_CLUSTER_FILE_CHARACTERS}

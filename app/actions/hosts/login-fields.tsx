@@ -55,7 +55,7 @@ export function LoginFields({
           className="col-span-6"
           label="Path of the private key"
           placeholder="~/.ssh/id_ed25519"
-          hint="on the engine's computer"
+          hint="on the computer where Synod runs"
           problem={keyProblem}
           {...typed('keyPath')}
         />

@@ -1,15 +1,18 @@
 /** The data of a chart for files and tables. */
 import type { Recording } from '../../live/recording.ts';
+import type { Range, Spike } from '../axes.ts';
 import { type ChartLine, lineName } from '../chart-line.ts';
 
-export interface ChartData {
+export interface ChartData extends Range {
   readonly title: string;
   readonly unit: string;
   readonly lines: readonly ChartLine[];
   readonly format: (value: number) => string;
-  /** End of the value axis, which starts at 0. */
-  readonly top: number;
+  /** The highest value, if it is above the axis. */
+  readonly spike: Spike | null;
   readonly recording: Recording;
+  /** What the curves show of it. */
+  readonly drawn: Recording;
 }
 
 /** "node-1 p99 (ms)". */

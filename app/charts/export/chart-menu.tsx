@@ -20,12 +20,12 @@ interface ChartMenuProps {
 
 /** Exports a chart as a picture, as CSV, or shows it as a table. */
 export const ChartMenu = memo(function ChartMenu({ title, latest }: ChartMenuProps) {
-  const { subject, faults } = useContext(AboutContext);
+  const { subject, faults, marks } = useContext(AboutContext);
   /** The data at the time the table was opened. A table that keeps changing is hard to read. */
   const [tabled, setTabled] = useState<ChartData | null>(null);
   const savePicture = async () => {
     const chart = latest.current;
-    saveFile(fileName(subject, chart, 'png'), await pictureOf({ subject, chart, faults }), 'image/png');
+    saveFile(fileName(subject, chart, 'png'), await pictureOf({ subject, chart, faults, marks }), 'image/png');
   };
   const saveFigures = () => {
     const chart = latest.current;
@@ -35,12 +35,7 @@ export const ChartMenu = memo(function ChartMenu({ title, latest }: ChartMenuPro
     <>
       <Menu
         trigger={
-          <Button
-            look="ghost"
-            size="icon"
-            className="relative z-10 -my-1 ml-auto size-6 text-faint"
-            aria-label={`Export ${title}`}
-          >
+          <Button look="ghost" size="icon" className="-my-1 size-6 text-faint" aria-label={`Export ${title}`}>
             <EllipsisVertical aria-hidden className="size-3.5" />
           </Button>
         }

@@ -2,10 +2,10 @@
 import { flushSync } from 'react-dom';
 import { createRoot } from 'react-dom/client';
 import { CartesianGrid, Line, LineChart, ReferenceArea, XAxis, YAxis } from 'recharts';
-import type { FaultPeriod } from '../../../electron/contract/history.ts';
-import { figureAt, type Row } from '../../live/rows.ts';
+import type { FaultPeriod, Mark } from '../../../electron/contract/history.ts';
 import { timeAxis, valueAxis } from '../axes.ts';
 import { lineLook, lineName } from '../chart-line.ts';
+import { HEIGHT, pointsOf, WIDTH } from '../curves.ts';
 import type { ChartData } from './chart-data.ts';
 
 const size = { width: 1200, height: 400 };
@@ -17,6 +17,7 @@ interface Pictured {
   readonly subject: string;
   readonly chart: ChartData;
   readonly faults: readonly FaultPeriod[];
+  readonly marks: readonly Mark[];
 }
 
 export async function pictureOf(pictured: Pictured): Promise<Blob> {
@@ -40,14 +41,14 @@ export async function pictureOf(pictured: Pictured): Promise<Blob> {
   );
 }
 
-function Picture({ subject, chart, faults }: Pictured) {
-  const { title, unit, lines, recording } = chart;
-  const { rows, fromUnixMs, toUnixMs } = recording;
+function Picture({ subject, chart, faults, marks }: Pictured) {
+  const { title, unit, lines, recording, bottom, top } = chart;
+  const { fromUnixMs, toUnixMs } = recording;
   const isLong = toUnixMs - fromUnixMs > 86_400_000;
   return (
-    <LineChart {...size} data={rows} margin={margin} accessibilityLayer={false}>
+    <LineChart {...size} margin={margin} accessibilityLayer={false}>
       <text x={24} y={32} fontSize={18} fontWeight={600} fill="var(--color-text)">
-        {subject} · {title} ({unit})
+        {subject} · {title} ({unit}){chart.spike && `, peak ${chart.format(chart.spike.value)}`}
       </text>
       <text x={size.width - 24} y={32} fontSize={13} textAnchor="end" fill="var(--color-dim)">
         {inUtc(fromUnixMs)} to {inUtc(toUnixMs)} UTC
@@ -62,22 +63,31 @@ function Picture({ subject, chart, faults }: Pictured) {
       <CartesianGrid vertical={false} stroke="var(--color-line)" />
       <XAxis {...timeAxis(recording)} tickFormatter={(t: number) => inUtc(t).slice(...(isLong ? [5, 16] : [11]))} />
       <YAxis {...valueAxis(chart)} />
-      {faults.map((span) => (
-        <ReferenceArea
-          key={span.faultId}
-          x1={span.fromUnixMs}
-          x2={span.toUnixMs ?? toUnixMs}
-          ifOverflow="hidden"
-          fill="var(--color-fault)"
-          fillOpacity={0.16}
-          label={{ value: 'fault', position: 'insideTopLeft', fill: 'var(--color-fault)', fontSize: 13 }}
-        />
-      ))}
+      {[...faults, ...marks]
+        .filter((span) => span.fromUnixMs <= toUnixMs && (span.toUnixMs ?? toUnixMs) >= fromUnixMs)
+        .map((span) => {
+          const fill = 'faultId' in span ? 'var(--color-fault)' : 'var(--color-accent)';
+          return (
+            <ReferenceArea
+              key={`${span.fromUnixMs} ${span.title}`}
+              x1={Math.max(fromUnixMs, span.fromUnixMs)}
+              x2={span.toUnixMs ?? toUnixMs}
+              ifOverflow="hidden"
+              fill={fill}
+              fillOpacity={0.16}
+              label={{ value: span.title, position: 'insideTopLeft', fill, fontSize: 13 }}
+            />
+          );
+        })}
       {lines.map((line) => (
         <Line
           key={line.series}
           {...lineLook(line)}
-          dataKey={(row: Row) => figureAt(row, line.series)}
+          data={pointsOf(chart.drawn, line, chart).map(({ x, y }) => ({
+            t: fromUnixMs + ((toUnixMs - fromUnixMs) * x) / WIDTH,
+            value: y === null ? null : top - ((top - bottom) * y) / HEIGHT,
+          }))}
+          dataKey="value"
           dot={false}
           isAnimationActive={false}
         />

@@ -1,4 +1,4 @@
-import type { Incident, Symptom } from '../../../electron/contract/incidents.ts';
+import type { Incident } from '../../../electron/contract/incidents.ts';
 import { useAtNow } from '../../state/clock.ts';
 import { cn } from '../../ui/class-names.ts';
 import { HealthIcon } from '../../ui/condition.tsx';
@@ -7,20 +7,12 @@ import { durationOf } from './incidents.ts';
 
 const MOST_SYMPTOMS_IN_BRIEF = 3;
 
-interface IncidentLineProps {
-  readonly incident: Incident;
-  /** When the list was made, if it is not live. */
-  readonly asOfUnixMs?: number | undefined;
-  /** Shows every symptom, with its text and times. */
-  readonly isDetailed?: boolean;
-}
-
 /** An incident in a list. */
-export function IncidentLine({ incident, asOfUnixMs, isDetailed = false }: IncidentLineProps) {
+export function IncidentLine({ incident }: { incident: Incident }) {
   const { level, title, text, beganAtUnixMs, endedAtUnixMs, foundIn, symptoms = [] } = incident;
-  const duration = useAtNow((now) => durationOf(incident, asOfUnixMs ?? now));
+  const duration = useAtNow((now) => durationOf(incident, now));
   const isOver = endedAtUnixMs !== null;
-  const listed = isDetailed ? symptoms : symptoms.slice(0, MOST_SYMPTOMS_IN_BRIEF);
+  const listed = symptoms.slice(0, MOST_SYMPTOMS_IN_BRIEF);
   return (
     <>
       <HealthIcon level={isOver ? 'ok' : level} className="mt-0.5" />
@@ -34,24 +26,12 @@ export function IncidentLine({ incident, asOfUnixMs, isDetailed = false }: Incid
         {symptoms.length > 0 && (
           <span className="mt-1 grid gap-0.5 border-l border-edge pl-2 text-xs text-dim" data-testid="symptoms">
             {listed.map((symptom) => (
-              <span key={`${symptom.key} ${symptom.beganAtUnixMs}`}>
-                {symptom.title}
-                {isDetailed && <Details symptom={symptom} asOfUnixMs={asOfUnixMs} />}
-              </span>
+              <span key={`${symptom.key} ${symptom.beganAtUnixMs}`}>{symptom.title}</span>
             ))}
             {listed.length < symptoms.length && <span>and {symptoms.length - listed.length} more</span>}
           </span>
         )}
       </span>
     </>
-  );
-}
-
-function Details({ symptom, asOfUnixMs }: { symptom: Symptom; asOfUnixMs: number | undefined }) {
-  const duration = useAtNow((now) => durationOf(symptom, asOfUnixMs ?? now));
-  return (
-    <span className="block [overflow-wrap:anywhere] text-faint">
-      {formatClock(symptom.beganAtUnixMs)} · {duration} · {symptom.text}
-    </span>
   );
 }

@@ -1,6 +1,6 @@
 /** The incidents that the engine keeps. They are listed in the sidebar and, if switched on, shown as notifications. */
 
-import { formatDuration } from '../../../cluster-node/contract/wording.ts';
+import { formatDuration, roughly } from '../../../cluster-node/contract/wording.ts';
 import { wholes } from '../../../electron/contract/changes.ts';
 import { hasCause, type Incident, periodAround, type Symptom } from '../../../electron/contract/incidents.ts';
 import { formatRoute } from '../../route/route.ts';
@@ -41,13 +41,14 @@ export function addressOf(incident: Incident, nowUnixMs = engineNow()): string {
     return (
       formatRoute({ screen: 'host', hostId: hostId ?? '', tab: 'overview' }) + (endedAtUnixMs === null ? '' : choice)
     );
-  if (!hasCause(incident)) return formatRoute({ screen: 'cluster', clusterId, tab: 'access' });
+  if (!hasCause(incident))
+    return formatRoute({ screen: 'cluster', clusterId, tab: incident.kind === 'backup' ? 'backups' : 'access' });
   return formatRoute({ screen: 'incidents', clusterId }) + choice;
 }
 
 /** "for 3 min", "ended after 12 s". */
 export function durationOf({ beganAtUnixMs, endedAtUnixMs, isEndKnown }: Symptom, nowUnixMs: number): string {
-  const period = formatDuration(Math.max(0, (endedAtUnixMs ?? nowUnixMs) - beganAtUnixMs));
+  const period = formatDuration(Math.max(1000, roughly((endedAtUnixMs ?? nowUnixMs) - beganAtUnixMs)));
   return endedAtUnixMs === null ? `for ${period}` : `ended after ${isEndKnown ? '' : 'at least '}${period}`;
 }
 

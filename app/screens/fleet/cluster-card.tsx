@@ -12,7 +12,7 @@ import { useOutage } from '../../live/outages.ts';
 import { usualChoice } from '../../live/period-choice.ts';
 import { useRecording } from '../../live/recording.ts';
 import { figureAt } from '../../live/rows.ts';
-import { isLeaderKnown, useHealth } from '../../live/shown-health.ts';
+import { useHealth } from '../../live/shown-health.ts';
 import { formatRoute } from '../../route/route.ts';
 import { useEngineReached } from '../../state/connection.ts';
 import { cn } from '../../ui/class-names.ts';
@@ -33,7 +33,7 @@ export const ClusterCard = memo(function ClusterCard({ cluster }: { cluster: Clu
   const reached = useEngineReached();
   const { leader, writesPerSecond } = reached ? cluster : notHeard;
   const leading = cluster.nodes.find((node) => node.nodeId === leader?.nodeId);
-  const noLeader = reached && isLeaderKnown(cluster) ? 'none' : <Unknown />;
+  const noLeader = reached && cluster.quorum.tolerates !== null ? 'none' : <Unknown />;
   return (
     <article
       data-testid="cluster-card"

@@ -1,6 +1,6 @@
 import { RecordingContext } from '../../charts/chart-context.ts';
 import type { ChartLine } from '../../charts/chart-line.ts';
-import { LeaderRibbon } from '../../charts/leader-ribbon.tsx';
+import { LeaderLanes } from '../../charts/cluster/lanes.tsx';
 import { Sparkline } from '../../charts/sparkline.tsx';
 import { TimeChart } from '../../charts/time-chart.tsx';
 import type { Recording } from '../../live/recording.ts';
@@ -32,7 +32,7 @@ const measured = recordingOf({
     n1: seconds.map((second) => 3 + Math.sin(second / 9)),
     n2: seconds.map((second) => 3.6 + Math.sin(second / 7) / 2),
     n3: seconds.map((second) => (second > 50 && second < 75 ? null : 5 + Math.sin(second / 5))),
-    leader: seconds.map((second) => (second < 50 ? 3 : second < 56 ? 0 : 1)),
+    'c-1/leader': seconds.map((second) => (second < 50 ? 3 : second < 56 ? 0 : 1)),
   },
 });
 /** Moments without any values. */
@@ -50,7 +50,7 @@ export function Charts() {
       <Card title="Small charts">
         <Sparkline label="Writes per second" values={measured.rows.map((row) => figureAt(row, 'n3'))} />
         <RecordingContext value={measured}>
-          <LeaderRibbon className="mt-3 h-5" series="leader" label={(memberSlot) => `node-${memberSlot}`} />
+          <LeaderLanes clusterId="c-1" members={[]} withDissent={false} />
         </RecordingContext>
       </Card>
     </>
@@ -60,7 +60,7 @@ export function Charts() {
 function Example({ title, recording }: { title: string; recording: Recording | null }) {
   return (
     <RecordingContext value={recording}>
-      <TimeChart title={title} unit="ms" lines={lines} format={formatMs} />
+      <TimeChart spec={{ title, unit: 'ms', lines, format: formatMs }} shape="strip" />
     </RecordingContext>
   );
 }

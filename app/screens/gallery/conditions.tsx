@@ -65,16 +65,16 @@ export function Conditions() {
       </Card>
       <Card title="Figures" aside="fresh, last known, unknown">
         <div className="flex flex-wrap items-center gap-x-6 gap-y-2">
-          <Figure value="3.9" unit="ms" at={now} />
+          <Figure value="3.9" unit="ms" seen={{ atUnixMs: now, isCurrent: true }} />
           <span>
-            <Figure value="3.9" unit="ms" at={now - 5000} />
+            <Figure value="3.9" unit="ms" seen={{ atUnixMs: now - 5000, isCurrent: false }} />
             <Age at={now - 5000} />
           </span>
-          <Figure value={null} at={now} />
+          <Figure value={null} seen={{ atUnixMs: now, isCurrent: true }} />
           <Unknown at={now - 60_000} />
-          <Share ratio={0.42} at={now} />
-          <Share ratio={0.91} at={now} isHigh />
-          <Share ratio={null} at={now} />
+          <Share ratio={0.42} seen={{ atUnixMs: now, isCurrent: true }} />
+          <Share ratio={0.91} seen={{ atUnixMs: now, isCurrent: true }} isHigh />
+          <Share ratio={null} seen={{ atUnixMs: now, isCurrent: true }} />
         </div>
       </Card>
       <Card title="Colours" aside="for text, and for nodes by member slot">

@@ -119,7 +119,7 @@ function VerdictSentence({ host, health }: { host: HostView; health: HostHealthS
           {answer}
         </b>{' '}
         <span data-testid="host-why">{why}</span>
-        <Age at={health?.sampledAtUnixMs ?? knownOfHost(host).atUnixMs} always />
+        <Age at={health?.sampledAtUnixMs ?? knownOfHost(host).atUnixMs} />
       </span>
     </p>
   );

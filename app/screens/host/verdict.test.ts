@@ -53,11 +53,13 @@ describe('the summary of a host', () => {
   });
 
   it('never shows old data as healthy', () => {
-    expect(saidOf({ nowUnixMs: now + 15_000 })).toMatch(/^unknown: .*its agent sends no data/);
     expect(saidOf({ engineReached: false })).toMatch(/^unknown: .*engine does not answer/);
     expect(saidOf({ health: null })).toMatch(/^unknown: /);
     const gone = { ...reachable, state: 'unreachable' } as const;
     const lastKnown = { sample: {} as NonNullable<HostView['sample']>, atUnixMs: now - 60_000 };
+    expect(saidOf({ host: { name: 'db-1', reachability: reachable, sampledAtUnixMs: null, lastKnown } })).toMatch(
+      /^unknown: .*its agent sends no data/,
+    );
     expect(saidOf({ host: { name: 'db-1', reachability: gone, sampledAtUnixMs: null, lastKnown } })).toMatch(
       /^unknown: .*been unreachable for 60 s\. Last answer at /,
     );

@@ -1,10 +1,9 @@
-/** Summarises a host's health in one sentence. Old data counts as unknown. */
+/** Summarises a host's health in one sentence. */
 
-import { formatDuration, listed } from '../../../cluster-node/contract/wording.ts';
+import { formatDuration, listed, roughly } from '../../../cluster-node/contract/wording.ts';
 import type { HostHealthSummary } from '../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { formatClock, plural } from '../../words/format.ts';
-import { freshnessOf } from '../../words/freshness.ts';
 import { loginProblemOf } from '../../words/login-problem.ts';
 
 export interface HostVerdict {
@@ -30,7 +29,7 @@ export function verdictOf({ host, health, engineReached, nowUnixMs }: Known): Ho
   if (host.nodeIds?.length === 0 && (state === 'reachable' || state === 'unknown'))
     return { level: 'unknown', answer: 'No node yet.', why: 'Synod watches the health of a host once it has a node.' };
   if (state !== 'reachable') return unreached(host, nowUnixMs);
-  if (health === null || health.level === 'unknown' || freshnessOf(health.sampledAtUnixMs, nowUnixMs) === 'unknown')
+  if (health === null || health.level === 'unknown' || host.lastKnown !== null)
     return unknown(`${host.name} answers, but its agent sends no data.${lastHeard(host)}`);
   const [worst, ...others] = health.reasons;
   if (worst === undefined) return { level: 'ok', answer: 'Healthy.', why: untold(health) };
@@ -52,7 +51,7 @@ function unreached(host: Known['host'], nowUnixMs: number): HostVerdict {
   const { state, sinceUnixMs, failure } = host.reachability;
   const known = state === 'authFailed' ? loginProblemOf(failure).sentence : asked[state];
   if (known !== undefined) return { ...unknown(known), level: state === 'hostKeyChanged' ? 'bad' : 'unknown' };
-  const since = formatDuration(Math.max(0, nowUnixMs - sinceUnixMs));
+  const since = formatDuration(Math.max(1000, roughly(nowUnixMs - sinceUnixMs)));
   return unknown(`It has been unreachable for ${since}. ${failure?.message ?? ''}`.trim() + lastHeard(host));
 }
 

@@ -1,8 +1,7 @@
 /** The Incidents page for a bundle. It is read-only and never calls the engine. */
 import { useEffect, useMemo } from 'react';
 import type { Bundle } from '../../../electron/contract/bundle.ts';
-import type { Period } from '../../../electron/contract/period.ts';
-import { openedBundle } from '../../live/bundle.ts';
+import { explanationIn, openedBundle } from '../../live/bundle.ts';
 import { fixedChoice, formatChoice } from '../../live/period-choice.ts';
 import { formatRoute } from '../../route/route.ts';
 import { useRoute } from '../../route/router.ts';
@@ -15,10 +14,10 @@ import { ScrollRegion } from '../../ui/scroll-region.tsx';
 import { formatDateTime } from '../../words/format.ts';
 import { addressOfPeriod, useSelection } from './address.ts';
 import { Missing, OpenBundleButton } from './bundle-buttons.tsx';
-import { CauseCard } from './cause-card.tsx';
-import { IncidentList } from './incident-list.tsx';
+import { IncidentTable } from './incident-table.tsx';
 import { Listings } from './listings.tsx';
 import { PeriodCharts } from './period-charts.tsx';
+import { PostMortem } from './post-mortem.tsx';
 
 export default function BundleScreen() {
   const opened = useStore(openedBundle);
@@ -51,16 +50,14 @@ function Opened({ bundle }: { bundle: Bundle }) {
   const journal = useMemo(() => ({ entries: bundle.journal, missing: [] }), [bundle]);
   const happenings = useMemo(() => ({ ...bundle, missing: [] }), [bundle]);
   if (choice.kind !== 'fixed') return null;
-  const distance = (one: Period) =>
-    Math.abs(one.fromUnixMs - choice.fromUnixMs) + Math.abs(one.toUnixMs - choice.toUnixMs);
-  const [nearest = null] = bundle.explanations.toSorted((a, b) => distance(a) - distance(b));
+  const nearest = explanationIn(bundle, choice);
   return (
     <>
       <About bundle={bundle} />
-      <div className="grid grid-cols-[minmax(0,2fr)_minmax(0,1fr)] gap-3.5">
-        <CauseCard explanation={nearest} failure={null} isOfBundle />
-        <IncidentList incidents={bundle.incidents} period={choice} bundle={bundle} />
-      </div>
+      {bundle.incidents.length > 0 && <IncidentTable incidents={bundle.incidents} bundle={bundle} />}
+      {nearest && (
+        <PostMortem explanation={nearest} failure={null} cluster={bundle.outline.name} timeZone="UTC" isOfBundle />
+      )}
       <PeriodCharts happenings={happenings} explanation={nearest} bundle={bundle} />
       <Listings happenings={happenings} period={choice} journal={journal} onNotesChanged={null} />
     </>

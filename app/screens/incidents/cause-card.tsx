@@ -1,53 +1,50 @@
 /** The cause of what happened in a period, with links to its evidence. */
 import { ChartLine, Hand, ScrollText } from 'lucide-react';
 import type { Evidence, Explanation, Finding } from '../../../electron/contract/causes.ts';
-import type { Failure } from '../../../electron/contract/model.ts';
+import { capitalized, findingsIn } from '../../../electron/contract/post-mortem.ts';
 import { WayButtons } from '../../actions/outage/way-buttons.tsx';
 import { waysOf } from '../../actions/remedy-ways.ts';
 import { useCluster } from '../../live/fleet.ts';
 import { choiceSettings, fixedChoice, type PeriodChoice } from '../../live/period-choice.ts';
 import { addressWith, goToQuery } from '../../route/router.ts';
-import { Busy } from '../../ui/busy.tsx';
 import { Card } from '../../ui/card.tsx';
-import { FailureNote } from '../../ui/failure-note.tsx';
 import { Fold } from '../../ui/fold.tsx';
 import { Prose } from '../../ui/prose.tsx';
 import { RunbookLinks } from '../../ui/runbook-link.tsx';
-import { formatClock } from '../../words/format.ts';
+import { plural } from '../../words/format.ts';
 import { useSelection } from './address.ts';
 
-export function CauseCard(props: { explanation: Explanation | null; failure: Failure | null; isOfBundle?: boolean }) {
-  const { explanation, failure, isOfBundle = false } = props;
-  const remark = isOfBundle && 'times in its texts are in UTC';
-  const when = explanation && `${formatClock(explanation.fromUnixMs)} to ${formatClock(explanation.toUnixMs)}`;
+/** Only this many causes show their next step at first, so that the charts that prove them stay in sight. */
+const MAIN_CAUSES = 2;
+const icons = { chart: ChartLine, journal: ScrollText, audit: Hand };
+
+export function CauseCard({ explanation, isOfBundle }: { explanation: Explanation; isOfBundle: boolean }) {
   return (
-    <Card title="Cause" aside={[when, remark].filter(Boolean).join(' · ')} testId="cause">
-      {failure !== null && <FailureNote failure={failure} />}
-      {failure === null && explanation === null && <Busy>Reading the recordings…</Busy>}
-      {explanation !== null && <Explained {...explanation} clusterId={isOfBundle ? null : explanation.clusterId} />}
+    <Card title="Cause" aside={isOfBundle && 'times in its texts are in UTC'} testId="cause">
+      <Explained explanation={explanation} clusterId={isOfBundle ? null : explanation.clusterId} />
     </Card>
   );
 }
 
-/** Only this many causes show their next step at first, so that the chart that proves them stays in sight. */
-const MAIN_CAUSES = 2;
-const icons = { chart: ChartLine, journal: ScrollText, audit: Hand };
-
-function Explained(props: Omit<Explanation, 'clusterId'> & { clusterId: string | null }) {
-  const { sentence, causes, ruledOut, notKnown, clusterId } = props;
-  const reasons = causes.filter(({ explains }) => explains !== false).slice(0, MAIN_CAUSES);
-  // The same cause on another node needs its own remedy. Lesser causes are folded away.
-  const main = reasons.filter(({ cause }) => cause === reasons[0]?.cause);
-  const steps = new Map(main.map((cause) => [cause.nextStep, cause]));
+function Explained({ explanation, clusterId }: { explanation: Explanation; clusterId: string | null }) {
+  const { sentence, causes, ruledOut, notKnown, report } = explanation;
+  const { reasons, todo } = findingsIn(explanation);
+  const isMain = ({ cause }: Finding) => cause === reasons[0]?.cause;
+  const [main, ...alike] = reasons.filter(isMain);
+  const more = reasons.filter((one) => !isMain(one)).length;
   return (
     <div className="name grid gap-1.5 [overflow-wrap:anywhere]">
-      <p className="text-base font-medium" data-testid="cause-sentence">
-        {sentence}
+      <p data-testid="cause-sentence">
+        {report && main ? `${capitalized(main.text)}.` : sentence}
+        {alike.length > 0 && main?.nodeIds.length === 1 && ` Likewise on ${plural(alike.length, 'more node')}.`}
+        {more > 0 && ` The evidence has ${plural(more, 'further cause')}.`}
       </p>
-      {Array.from(steps.values(), (cause) => (
-        <NextStep key={cause.text} finding={cause} clusterId={clusterId} />
-      ))}
-      <EvidenceLinks evidence={reasons[0]?.evidence.slice(0, 1) ?? []} />
+      {todo
+        .filter(isMain)
+        .slice(0, MAIN_CAUSES)
+        .map((cause) => (
+          <NextStep key={cause.text} finding={cause} clusterId={clusterId} />
+        ))}
       {reasons.length === 0 && <NotKnown texts={notKnown} />}
       <div className="flex flex-wrap gap-x-3 *:has-aria-expanded:basis-full">
         {reasons.length > 0 && notKnown.length > 0 && (
@@ -56,21 +53,22 @@ function Explained(props: Omit<Explanation, 'clusterId'> & { clusterId: string |
           </Fold>
         )}
         {causes.length > 0 && (
-          <Fold title={`All causes with their evidence (${causes.length})`}>
+          <Fold title={`Evidence (${causes.length})`}>
             {causes.map((cause) => (
               <div key={cause.text} className="mb-2">
                 <p className="text-dim">
                   <b className="font-medium text-text">{cause.title}:</b> {cause.text}
-                  {cause.explains === false && ' (in the period, but not the reason)'}
+                  {cause.explains === false &&
+                    (cause.isConsequence ? ' (the fault did this)' : ' (in the period, but not the reason)')}
                 </p>
                 <EvidenceLinks evidence={cause.evidence} />
-                <NextStep finding={cause} clusterId={clusterId} />
+                {!cause.isConsequence && <NextStep finding={cause} clusterId={clusterId} />}
               </div>
             ))}
           </Fold>
         )}
         {ruledOut.length > 0 && (
-          <Fold title={`Considered and ruled out (${ruledOut.length})`}>
+          <Fold title={`Ruled out (${ruledOut.length})`}>
             <dl className="grid grid-cols-[max-content_1fr] gap-x-3 gap-y-0.5 text-xs">
               {ruledOut.map(({ cause, title, text }) => (
                 <div key={cause} className="contents">

@@ -1,28 +1,30 @@
-/** One period in a cluster's history, loaded from the engine: cause, charts, events, actions and journals. */
+/** A cluster's incidents as a table. With a period in the address, the post-mortem of that period. */
 import { keepPreviousData, skipToken, useQuery } from '@tanstack/react-query';
-import { useEffect, useMemo } from 'react';
+import { ChevronLeft } from 'lucide-react';
+import { useEffect } from 'react';
 import { type ClusterPeriod, concerns } from '../../../electron/contract/incidents.ts';
-import { fleet } from '../../live/fleet.ts';
+import { fleet, useCluster } from '../../live/fleet.ts';
 import { incidents } from '../../live/incidents/incidents.ts';
 import { choiceSettings, fixedChoice } from '../../live/period-choice.ts';
 import { changedQuery, formatRoute } from '../../route/route.ts';
-import { currentQuery, goTo, useRoute } from '../../route/router.ts';
+import { currentQuery, goTo, goToQuery, useRoute } from '../../route/router.ts';
 import { calls } from '../../state/calls.ts';
 import { engineNow } from '../../state/clock.ts';
 import { connection } from '../../state/connection.ts';
 import { failureOf } from '../../state/failure.ts';
 import { timeZone } from '../../state/preferences.ts';
 import { useStore } from '../../state/store.ts';
+import { Button } from '../../ui/button.tsx';
 import { CopyButton } from '../../ui/copy-button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { Segmented } from '../../ui/segmented.tsx';
 import { useSelection } from './address.ts';
 import { ExportButton, OpenBundleButton } from './bundle-buttons.tsx';
-import { CauseCard } from './cause-card.tsx';
 import { DrillButton } from './drill-button.tsx';
-import { IncidentList } from './incident-list.tsx';
+import { IncidentTable } from './incident-table.tsx';
 import { Listings } from './listings.tsx';
 import { PeriodCharts } from './period-charts.tsx';
+import { PostMortem } from './post-mortem.tsx';
 
 export default function IncidentsScreen(props: { clusterId: string | undefined }) {
   // Selected as a string, so that the page does not render again with each snapshot of the fleet.
@@ -33,10 +35,22 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
   const cluster = clusters.find(({ value }) => value === (props.clusterId ?? value));
   const period = useFixedPeriod(cluster?.value ?? null);
   const zone = useStore(timeZone.store) === 'utc' ? 'UTC' : new Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const heading = cluster ? `Incidents of ${cluster.label}` : 'Incidents';
   return (
-    <div className="grid grid-cols-[minmax(0,1fr)] content-start gap-3.5 px-5 pt-4">
+    <div className="grid grid-cols-[minmax(0,1fr)] content-start gap-2.5 px-5 pt-3">
       <header className="flex flex-wrap items-center gap-3">
-        <h1 className="text-xl font-semibold">Incidents{cluster && ` of ${cluster.label}`}</h1>
+        <h1 className={period ? 'text-accent' : 'text-xl font-semibold'}>
+          {period ? (
+            <a
+              className="flex items-center gap-1 hover:underline"
+              href={formatRoute({ screen: 'incidents', clusterId: period.clusterId })}
+            >
+              <ChevronLeft aria-hidden className="size-4" /> {heading}
+            </a>
+          ) : (
+            heading
+          )}
+        </h1>
         {clusters.length > (cluster ? 1 : 0) && (
           <Segmented
             label="Cluster"
@@ -48,7 +62,8 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
         <div className="ml-auto flex items-center gap-2">
           {period && <CopyButton label="Copy the address of this view" text={location.href} />}
           {period && <DrillButton period={period} timeZone={zone} />}
-          <OpenBundleButton />
+          {!period && cluster && <Button onClick={() => goToQuery({ last: '5m' })}>Explain the last minutes</Button>}
+          {!period && <OpenBundleButton />}
           {period && cluster && <ExportButton period={period} name={cluster.label} />}
         </div>
       </header>
@@ -58,8 +73,20 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
           from another console can be dropped on this window.
         </p>
       )}
-      {period && <Inquiry key={period.clusterId} period={period} zone={zone} />}
+      {cluster &&
+        (period ? (
+          <Inquiry key={period.clusterId} period={period} name={cluster.label} zone={zone} />
+        ) : (
+          <Table clusterId={cluster.value} />
+        ))}
     </div>
+  );
+}
+
+function Table({ clusterId }: { clusterId: string }) {
+  const { nodes = [] } = useCluster(clusterId) ?? {};
+  return (
+    <IncidentTable incidents={useStore(incidents).filter((one) => concerns(one, clusterId, nodes))} bundle={null} />
   );
 }
 
@@ -70,9 +97,13 @@ function useFixedPeriod(clusterId: string | null): ClusterPeriod | null {
   useEffect(() => {
     // This screen stays for a moment after the address has changed to another one.
     if (route.screen !== 'incidents' || clusterId === null || (choice.kind === 'fixed' && route.clusterId)) return;
+    if (currentQuery() === '') return;
+    const { createdAtUnixMs = 0 } = fleet.get()?.clusters.find((one) => one.clusterId === clusterId) ?? {};
     const toUnixMs = Math.floor(engineNow() / 1000) * 1000;
     const times =
-      choice.kind === 'fixed' ? {} : choiceSettings(fixedChoice({ fromUnixMs: toUnixMs - choice.lengthMs, toUnixMs }));
+      choice.kind === 'fixed'
+        ? {}
+        : choiceSettings(fixedChoice({ fromUnixMs: Math.max(createdAtUnixMs, toUnixMs - choice.lengthMs), toUnixMs }));
     location.replace(`${formatRoute({ clusterId, ...route })}?${changedQuery(currentQuery(), times)}`);
   }, [choice, route, clusterId]);
   return choice.kind === 'fixed' && clusterId !== null
@@ -80,7 +111,7 @@ function useFixedPeriod(clusterId: string | null): ClusterPeriod | null {
     : null;
 }
 
-function Inquiry({ period, zone }: { period: ClusterPeriod; zone: string }) {
+function Inquiry({ period, name, zone }: { period: ClusterPeriod; name: string; zone: string }) {
   const { listing } = useSelection();
   const asked = useStore(connection, ({ client }) => client !== null) ? period : skipToken;
   const cause = useQuery(
@@ -92,17 +123,14 @@ function Inquiry({ period, zone }: { period: ClusterPeriod; zone: string }) {
     refetch,
   } = useQuery(calls.incidents.happenings.queryOptions({ input: asked, placeholderData: keepPreviousData }));
   const journal = useQuery(calls.incidents.journal.queryOptions({ input: listing === 'journal' ? asked : skipToken }));
-  const all = useStore(incidents);
-  const own = useMemo(
-    () => all.filter((one) => concerns(one, period.clusterId, happenings?.outline.members ?? [])),
-    [all, period.clusterId, happenings],
-  );
   return (
     <>
-      <div className="grid grid-cols-[minmax(0,2fr)_minmax(0,1fr)] gap-3.5">
-        <CauseCard explanation={cause.data ?? null} failure={cause.error && failureOf(cause.error)} />
-        <IncidentList incidents={own} period={period} bundle={null} />
-      </div>
+      <PostMortem
+        explanation={cause.data ?? null}
+        failure={cause.error && failureOf(cause.error)}
+        cluster={name}
+        timeZone={zone}
+      />
       <FailureNote failure={error} />
       {happenings !== null && (
         <>

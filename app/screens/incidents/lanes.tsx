@@ -1,8 +1,10 @@
 /** Rows on the charts' time axis: the scrubber, incidents with their symptoms, and events with actions and notes. */
 import { useEffect, useRef } from 'react';
 import type { Happenings, Outline } from '../../../electron/contract/incidents.ts';
-import { panelColumns, pointedAt, useShownRecording } from '../../charts/chart-context.ts';
-import { percentAt, placeOf } from '../../charts/time-axis.ts';
+import { onAxis, pointedAt, useShownRecording } from '../../charts/chart-context.ts';
+import { Lane } from '../../charts/lane.tsx';
+import { Spans } from '../../charts/spans.tsx';
+import { percentAt } from '../../charts/time-axis.ts';
 import { figureAt, rowAt } from '../../live/rows.ts';
 import { useLinkAtTime } from '../../route/router.ts';
 import { useStore } from '../../state/store.ts';
@@ -31,8 +33,8 @@ export function Scrubber({ outline, isLive }: { outline: Outline; isLive: boolea
     if (moment !== null) holdMoment(moment);
   };
   return (
-    <div className={cn(panelColumns, 'h-6 items-center text-2xs')}>
-      <span className="px-3.5 text-right">
+    <div className={cn(onAxis, 'flex flex-col-reverse text-2xs')}>
+      <span className="h-4 text-right">
         {isLive && slot > 0 && (
           <a
             className="text-accent underline"
@@ -59,62 +61,34 @@ export function Scrubber({ outline, isLive }: { outline: Outline; isLive: boolea
 
 export function Lanes({ happenings }: { happenings: Happenings }) {
   const axis = useShownRecording();
-  const periods = happenings.incidents
+  const spans = happenings.incidents
     .flatMap((incident) => [incident, ...(incident.symptoms ?? [])])
-    .map((incident) => ({
-      incident,
-      fromUnixMs: incident.beganAtUnixMs,
-      toUnixMs: incident.endedAtUnixMs ?? axis.toUnixMs,
-    }))
-    .filter(({ fromUnixMs, toUnixMs }) => fromUnixMs <= axis.toUnixMs && toUnixMs >= axis.fromUnixMs);
+    .map(({ title, level, beganAtUnixMs, endedAtUnixMs }) => ({
+      text: title,
+      colour: `var(--color-${level})`,
+      fromUnixMs: beganAtUnixMs,
+      toUnixMs: endedAtUnixMs ?? axis.toUnixMs,
+    }));
   return (
-    <div className={cn(panelColumns, 'relative gap-y-2 pb-2 text-xs')}>
-      <h3 className="px-3.5 font-semibold text-dim">Incidents</h3>
-      <div className="grid gap-0.5">
-        {Array.from(
-          Map.groupBy(periods, ({ incident }) => incident.key),
-          ([key, row]) => (
-            <div key={key} className="text-2xs">
-              <Caption title={row[0]?.incident.title} place={percentAt(row[0]?.fromUnixMs ?? 0, axis)} />
-              <div className="relative h-1.5">
-                {row.map(({ incident, ...period }) => (
-                  <span
-                    key={incident.beganAtUnixMs}
-                    title={incident.text}
-                    className={cn(
-                      'absolute inset-y-0 min-w-1 rounded-sm',
-                      incident.level === 'bad' ? 'bg-bad' : 'bg-warn',
-                    )}
-                    style={placeOf(period, axis)}
-                  />
-                ))}
-              </div>
-            </div>
-          ),
-        )}
-      </div>
-      <h3 className="col-start-1 px-3.5 font-semibold text-dim">Events, actions, notes</h3>
-      <div aria-hidden className="relative">
-        {chronicleOf(happenings, axis).map(({ key, atUnixMs, level }) => (
-          <span
-            key={key}
-            className="absolute -translate-x-1/2 rounded-full bg-panel"
-            style={{ left: `${percentAt(atUnixMs, axis)}%` }}
-          >
-            <EventIcon level={level} />
-          </span>
-        ))}
-      </div>
-    </div>
-  );
-}
-
-/** Begins above its bar, at `place` percent of the axis, or as much earlier as it needs to be whole. */
-function Caption({ title, place }: { title: string | undefined; place: number }) {
-  return (
-    <p className="name flex">
-      <span style={{ flex: `0 1 ${Math.max(0, place)}%` }} />
-      <span className="max-w-full shrink-0">{title}</span>
-    </p>
+    <>
+      {spans.length > 0 && (
+        <Lane name="Signs" about="Incidents and their symptoms">
+          <Spans spans={spans} axis={axis} />
+        </Lane>
+      )}
+      <Lane name="Entries" about="Entries of the list of events">
+        <div aria-hidden className="relative h-5">
+          {chronicleOf(happenings, axis).map(({ key, atUnixMs, level }) => (
+            <span
+              key={key}
+              className="absolute -translate-x-1/2 rounded-full bg-panel"
+              style={{ left: `${percentAt(atUnixMs, axis)}%` }}
+            >
+              <EventIcon level={level} />
+            </span>
+          ))}
+        </div>
+      </Lane>
+    </>
   );
 }

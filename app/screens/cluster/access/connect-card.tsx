@@ -71,7 +71,7 @@ function Connection({ access }: { access: Access }) {
       </dl>
       {tls !== null && (
         <p className="flex items-center gap-2 border-t border-line pt-1 text-xs text-dim">
-          <span className="mr-auto">Any etcd v3 client works. The files are on the engine's computer.</span>
+          <span className="mr-auto">Any etcd v3 client works. The files are on the computer where Synod runs.</span>
           <span className="shrink-0">etcdctl command</span>
           <CopyButton label="Copy an etcdctl command" text={etcdctlCall(access)} />
         </p>

@@ -74,7 +74,7 @@ export function LogTab({ cluster, chosen }: { cluster: ClusterView; chosen: numb
 function ReadAt({ at }: { at: number | null }) {
   return (
     <>
-      read from the nodes <Age at={at} always />
+      read from the nodes <Age at={at} />
     </>
   );
 }

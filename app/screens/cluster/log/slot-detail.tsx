@@ -33,7 +33,7 @@ export const SlotDetailCard = memo(function SlotDetailCard(props: { clusterId: s
     }),
   );
   return (
-    <Card title={`Slot ${formatCount(slot)}`} aside={<Age at={detail?.atUnixMs ?? null} always />} testId="slot-detail">
+    <Card title={`Slot ${formatCount(slot)}`} aside={<Age at={detail?.atUnixMs ?? null} />} testId="slot-detail">
       <FailureNote failure={failure} className="mb-2" />
       {detail === null ? failure === null && <Busy>Reading the slot from all nodes…</Busy> : <Detail detail={detail} />}
     </Card>

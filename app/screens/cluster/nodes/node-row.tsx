@@ -3,30 +3,29 @@ import type { ReactNode } from 'react';
 import { clientEndpointOf } from '../../../../cluster-node/contract/node-addresses.ts';
 import { type ClusterView, formatBallot, type NodeSample, type NodeView } from '../../../../electron/contract/model.ts';
 import { ask } from '../../../actions/requests.ts';
-import { fleet } from '../../../live/fleet.ts';
+import { fleet, useHosts } from '../../../live/fleet.ts';
 import { knownOfNode } from '../../../live/last-known.ts';
 import { useNodeState, washOf } from '../../../live/node-state.ts';
 import { goTo } from '../../../route/router.ts';
-import { useSecond } from '../../../state/clock.ts';
+import { useEngineReached } from '../../../state/connection.ts';
 import { openTerminal } from '../../../terminal/open-terminals.ts';
 import { Button } from '../../../ui/button.tsx';
 import { cn } from '../../../ui/class-names.ts';
-import { Age, Figure } from '../../../ui/figures.tsx';
+import { AgeIfOld, Figure } from '../../../ui/figures.tsx';
 import { Menu, MenuItem } from '../../../ui/menu.tsx';
 import { Prose } from '../../../ui/prose.tsx';
 import { etcdNames } from '../../../words/etcd-names.ts';
-import { formatCount, plural } from '../../../words/format.ts';
-import { freshnessOf } from '../../../words/freshness.ts';
+import { formatAge, formatCount, plural } from '../../../words/format.ts';
 import { lagInWords } from '../../../words/lag.ts';
 import { NodeName, NodeStateCell } from '../node-cells.tsx';
 import { nodeNameOf } from '../node-name.ts';
-import { isHeard } from '../topology/heard.ts';
 import { isDown } from '../topology/links.ts';
 
 export const columns = [
   'node',
   'state',
   'process',
+  'version',
   ['leader', '', `Ballot: ${etcdNames.ballot}`],
   ['last slot', '', etcdNames.chosen],
   'hears',
@@ -34,13 +33,11 @@ export const columns = [
 
 /** What a node reports, and below it what is wrong with it. */
 export function NodeRow({ node, cluster }: { node: NodeView; cluster: ClusterView }) {
-  const { observedAtUnixMs: at } = node;
-  const { sample, service } = knownOfNode(node);
+  const { sample, service, ...seen } = knownOfNode(node);
   const state = useNodeState(node, cluster);
-  const now = useSecond();
-  const isOld = freshnessOf(at, now) === 'unknown';
+  const isOld = !useEngineReached() || !seen.isCurrent;
   // A stopped node has no values. They are not unknown, so a dash is shown.
-  const isStopped = isDown(node, now) || service?.state === 'stopped';
+  const isStopped = isDown(node, !isOld) || service?.state === 'stopped';
   // What concerns several nodes is told once, at the first of them.
   const toldHere = state.diagnoses.filter(
     ({ nodeIds }) => cluster.nodes.find(({ nodeId }) => nodeIds.includes(nodeId))?.nodeId === node.nodeId,
@@ -50,7 +47,7 @@ export function NodeRow({ node, cluster }: { node: NodeView; cluster: ClusterVie
       {sample === null && isStopped ? (
         <span className="text-faint">–</span>
       ) : (
-        <Figure value={sample === null ? null : claim(sample)} at={at} />
+        <Figure value={sample === null ? null : claim(sample)} seen={seen} />
       )}
     </td>
   );
@@ -66,27 +63,30 @@ export function NodeRow({ node, cluster }: { node: NodeView; cluster: ClusterVie
                 <Service service={service} isFrozen={state.diagnoses.some(({ kind }) => kind === 'frozen')} />
               )
             }
-            at={at}
+            seen={seen}
           />
-          <Age at={at} />
+          <AgeIfOld seen={seen} />
           <Note>{clientEndpointOf(node)}</Note>
         </td>
+        {say((said) => (
+          <Version said={said} node={node} />
+        ))}
         {say((said) => (
           <Leader said={said} cluster={cluster} isCompared={!isOld} />
         ))}
         {say((said) => (
           <>
             <span data-testid={`decided-${node.name}`} data-decided={said.decidedUpTo}>
-              {formatCount(said.decidedUpTo)}
+              {formatCount(node.position?.slot ?? said.decidedUpTo)}
             </span>
             <Note>
-              {!isOld && node.behindSlots !== null && `${lagInWords(node, cluster) ?? 'lag unknown'} · `}
+              {!isOld && node.behindSlots !== null && `${lagInWords(node) ?? 'lag unknown'} · `}
               {formatCount(said.decidedUpTo - said.appliedUpTo)} to apply
             </Note>
           </>
         ))}
         {say((said) => (
-          <Peers said={said} cluster={cluster} />
+          <Peers hears={node.hears ?? []} said={said} cluster={cluster} />
         ))}
         <td className="pr-3.5">
           <NodeActions node={node} clusterId={cluster.clusterId} />
@@ -126,31 +126,46 @@ function Service({
   );
 }
 
-/** The leader and the ballots that a node knows. They are marked if they differ from the majority's. */
-function Leader({ said, cluster, isCompared }: { said: NodeSample; cluster: ClusterView; isCompared: boolean }) {
-  const { leader } = cluster;
-  const isOdd =
-    isCompared &&
-    leader !== null &&
-    (said.believedLeader !== leader.memberSlot ||
-      said.leaderBallot !== leader.ballot ||
-      said.promised !== leader.ballot);
+function Version({ said: { version, startedAtUnixMs }, node }: { said: NodeSample; node: NodeView }) {
+  const aheadMs = useHosts().find(({ hostId }) => hostId === node.hostId)?.clockOffsetMs ?? 0;
   return (
     <>
-      <span className={cn('name', isOdd && 'font-semibold text-warn')}>
-        {isOdd && <span aria-label="differs from the majority:">≠ </span>}
-        {nodeNameOf(cluster, said.believedLeader)}
+      <span className="name">{version}</span>
+      <Note>up for {formatAge((node.observedAtUnixMs ?? 0) + aheadMs - startedAtUnixMs)}</Note>
+    </>
+  );
+}
+
+/** The leader and the ballots that a node knows. Each is marked if it differs from the majority's. */
+function Leader({ said, cluster, isCompared }: { said: NodeSample; cluster: ClusterView; isCompared: boolean }) {
+  const { leader } = cluster;
+  const marked = (text: string, isSame: boolean) =>
+    isCompared && leader !== null && !isSame ? (
+      <span className="font-semibold text-warn">
+        <span aria-label="differs from the majority:">≠ </span>
+        {text}
+      </span>
+    ) : (
+      text
+    );
+  return (
+    <>
+      <span className="name">
+        {marked(nodeNameOf(cluster, said.believedLeader), said.believedLeader === leader?.memberSlot)}
       </span>
       <Note>
-        ballot {formatBallot(said.leaderBallot)} · promised {formatBallot(said.promised)}
+        {marked(`ballot ${formatBallot(said.leaderBallot)}`, said.leaderBallot === leader?.ballot)} ·{' '}
+        {marked(`promised ${formatBallot(said.promised)}`, said.promised === leader?.ballot)}
       </Note>
     </>
   );
 }
 
 /** The number of peers that the node hears. A running peer behind a cut link does not count. */
-function Peers({ said, cluster }: { said: NodeSample; cluster: ClusterView }) {
-  const missing = said.peers.filter((peer) => !isHeard(peer)).map((peer) => nodeNameOf(cluster, peer.memberSlot));
+function Peers({ hears, said, cluster }: { hears: readonly number[]; said: NodeSample; cluster: ClusterView }) {
+  const missing = said.peers
+    .filter((peer) => !hears.includes(peer.memberSlot))
+    .map((peer) => nodeNameOf(cluster, peer.memberSlot));
   return (
     <>
       {said.peers.length - missing.length} of {said.peers.length}

@@ -1,20 +1,18 @@
 import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { ClusterView, NodeView } from '../../../../electron/contract/model.ts';
 import { knownOfNode } from '../../../live/last-known.ts';
-import { useNow } from '../../../state/clock.ts';
+import { useEngineReached } from '../../../state/connection.ts';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
-import { Age } from '../../../ui/figures.tsx';
+import { AgeIfOld } from '../../../ui/figures.tsx';
 import { Swatch } from '../../../ui/swatch.tsx';
 import { TableHead } from '../../../ui/table-head.tsx';
 import { formatAge } from '../../../words/format.ts';
-import { freshnessOf } from '../../../words/freshness.ts';
-import { isHeard } from '../topology/heard.ts';
 import { isDown } from '../topology/links.ts';
 
 /** Which nodes hear each other. Each row shows one node's view of the others. */
 export function PeerMatrix({ cluster }: { cluster: ClusterView }) {
-  const now = useNow();
+  const isCurrent = useEngineReached();
   return (
     <Card title="Connections" aside="round trip, or time since the last message">
       <div className="overflow-x-auto">
@@ -30,11 +28,11 @@ export function PeerMatrix({ cluster }: { cluster: ClusterView }) {
                   <span className="flex items-center gap-2">
                     <Swatch memberSlot={from.memberSlot} />
                     {from.name}
-                    <Age at={from.observedAtUnixMs} />
+                    <AgeIfOld seen={knownOfNode(from)} />
                   </span>
                 </th>
                 {cluster.nodes.map((to) => (
-                  <PeerCell key={to.nodeId} from={from} to={to} now={now} />
+                  <PeerCell key={to.nodeId} from={from} to={to} isCurrent={isCurrent} />
                 ))}
               </tr>
             ))}
@@ -45,12 +43,13 @@ export function PeerMatrix({ cluster }: { cluster: ClusterView }) {
   );
 }
 
-function PeerCell({ from, to, now }: { from: NodeView; to: NodeView; now: number }) {
-  const silent = freshnessOf(from.observedAtUnixMs, now) !== 'fresh';
+function PeerCell({ from, to, isCurrent }: { from: NodeView; to: NodeView; isCurrent: boolean }) {
+  const silent = !isCurrent || from.sample === null;
+  const isHeard = from.hears?.includes(to.memberSlot);
   const shape = 'h-8 min-w-20 rounded-md border border-line px-2 text-center text-xs';
   if (from === to) return <td className={cn(shape, 'border-transparent text-faint')}>–</td>;
   const peer = knownOfNode(from).sample?.peers.find((each) => each.memberSlot === to.memberSlot);
-  const down = [from, to].find((node) => isDown(node, now));
+  const down = [from, to].find((node) => isDown(node, isCurrent));
   if (down !== undefined)
     return (
       <td className={cn(shape, 'name bg-raise/40 text-faint')}>
@@ -59,10 +58,8 @@ function PeerCell({ from, to, now }: { from: NodeView; to: NodeView; now: number
     );
   if (peer === undefined) return <td className={cn(shape, 'hatched text-unknown')}>unknown</td>;
   if (silent)
-    return (
-      <td className={cn(shape, 'border-dashed text-faint')}>{isHeard(peer) ? 'last heard' : '✕ was not heard'}</td>
-    );
-  if (!isHeard(peer))
+    return <td className={cn(shape, 'border-dashed text-faint')}>{isHeard ? 'last heard' : '✕ was not heard'}</td>;
+  if (!isHeard)
     return (
       <td className={cn(shape, 'border-dashed border-fault bg-faultwash text-fault')}>
         ✕ {peer.heardMsAgo === null ? 'never heard' : `${formatAge(peer.heardMsAgo)} ago`}

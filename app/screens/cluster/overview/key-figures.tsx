@@ -40,16 +40,25 @@ function Tolerance({ cluster: { quorum }, href }: FigureProps) {
   );
 }
 
-/** Shows the node that is closest to its quota. */
+/** Shows the node with the lowest quota. Without a setting, that is what its host can spare. */
 function Quota({ cluster, href }: FigureProps) {
   const uses = cluster.nodes.flatMap(({ sample }) => {
     const { bytes = 0, quotaBytes = null } = sample?.store ?? {};
     return quotaBytes === null ? [] : [{ quotaBytes, ratio: bytes / quotaBytes }];
   });
-  const [fullest] = uses.sort((a, b) => b.ratio - a.ratio);
+  const [fullest] = uses.sort((a, b) => a.quotaBytes - b.quotaBytes);
   const tone = cluster.diagnoses?.find(({ kind }) => kind === 'quotaReached')?.level;
   return (
-    <KeyFigure term="Quota used" href={href} tone={tone} note={fullest ? `of ${formatBytes(fullest.quotaBytes)}` : ''}>
+    <KeyFigure
+      term="Quota used"
+      href={href}
+      tone={tone}
+      note={
+        fullest
+          ? `of ${fullest.quotaBytes === cluster.settings?.quotaBytes ? '' : 'about '}${formatBytes(fullest.quotaBytes)}`
+          : ''
+      }
+    >
       {fullest === undefined ? null : formatPercent(fullest.ratio)}
     </KeyFigure>
   );

@@ -1,4 +1,5 @@
 /** One row for each node and its host. A figure is marked only if the engine has found it to be a trouble. */
+import { formatPercent } from '../../../../cluster-node/contract/wording.ts';
 import type { HealthReason } from '../../../../electron/contract/host-health.ts';
 import { type ClusterView, formatBallot, type NodeView } from '../../../../electron/contract/model.ts';
 import { useHosts } from '../../../live/fleet.ts';
@@ -7,7 +8,7 @@ import { useHostHealths } from '../../../live/host-health.ts';
 import { knownOfHost, knownOfNode } from '../../../live/last-known.ts';
 import { useNodeState, washOf } from '../../../live/node-state.ts';
 import { cn } from '../../../ui/class-names.ts';
-import { Age, Figure, Share } from '../../../ui/figures.tsx';
+import { AgeIfOld, Figure, Share } from '../../../ui/figures.tsx';
 import { TableHead } from '../../../ui/table-head.tsx';
 import { etcdNames } from '../../../words/etcd-names.ts';
 import { formatCount, formatMs } from '../../../words/format.ts';
@@ -43,24 +44,29 @@ export function NodeSummary({ cluster }: { cluster: ClusterView }) {
 
 function Row({ node, cluster }: { node: NodeView; cluster: ClusterView }) {
   const state = useNodeState(node, cluster);
-  const { sample, service } = knownOfNode(node);
-  const { observedAtUnixMs: at, hostId } = node;
+  const { sample, service, ...seen } = knownOfNode(node);
+  const { hostId } = node;
   const host = useHosts().find((one) => one.hostId === hostId);
   const ofHost = host && knownOfHost(host);
   const reasons = useHostHealths().find((one) => one.hostId === hostId)?.reasons ?? [];
   const isFound = (figure: HealthReason['figure']) => reasons.some((one) => one.figure === figure);
   const isSlow = state.diagnoses.some(({ kind }) => kind === 'diskSlow' || kind === 'diskHangs');
-  const syncMs = sample?.fsyncLatency.p99Ms ?? null;
+  // No sync ends in most seconds of a slow disk.
+  const syncMs =
+    sample?.fsyncLatency.p99Ms ?? ((isSlow && Math.max(sample?.slowSyncMs ?? 0, sample?.writePendingMs ?? 0)) || null);
+  const isBusy = cluster.health.overload?.hostIds.includes(hostId) === true;
+  // A host with a limit is short of CPU while it uses little.
+  const waiting = (ofHost?.sample?.pressure.cpu?.someAvg10 ?? 0) / 100;
   // A stopped node has no values. They are not unknown.
   const figure = (value: string | null) =>
     sample === null && service?.state === 'stopped' ? (
       <span className="text-faint">–</span>
     ) : (
-      <Figure value={value} at={at} />
+      <Figure value={value} seen={seen} />
     );
   const share = (ratio: number | null | undefined, isHigh: boolean) => (
     <td className="pr-3">
-      <Share ratio={ratio ?? null} at={ofHost?.atUnixMs ?? null} isHigh={isHigh} />
+      <Share ratio={ratio ?? null} seen={ofHost ?? seen} isHigh={isHigh} />
     </td>
   );
   return (
@@ -72,16 +78,22 @@ function Row({ node, cluster }: { node: NodeView; cluster: ClusterView }) {
             ballot {formatBallot(sample.leaderBallot)}
           </span>
         )}
-        <Age at={at} />
+        <AgeIfOld seen={seen} />
       </NodeStateCell>
       <td className="pr-3" data-testid={`decided-${node.name}`} data-decided={sample?.decidedUpTo}>
-        {figure(sample && formatCount(sample.decidedUpTo))}
+        {figure(sample && formatCount(node.position?.slot ?? sample.decidedUpTo))}
       </td>
-      <td className="pr-3">{figure(state.condition === 'unknown' ? null : lagInWords(node, cluster))}</td>
+      <td className={cn('pr-3', Boolean(node.position?.lagSlots) && 'font-semibold text-warn')}>
+        {figure(state.condition === 'unknown' ? null : lagInWords(node))}
+      </td>
       <td className={cn('pr-3', isSlow && 'font-semibold text-warn')}>
         {figure(syncMs === null ? sample && unmeasured([sample]) : `${formatMs(syncMs)} ms`)}
       </td>
-      {share(ofHost?.sample?.cpuRatio, cluster.health.overload?.hostIds.includes(hostId) === true)}
+      {isBusy && waiting > (ofHost?.sample?.cpuRatio ?? 0) ? (
+        <td className="pr-3 font-medium text-warn">tasks wait {formatPercent(waiting)}</td>
+      ) : (
+        share(ofHost?.sample?.cpuRatio, isBusy)
+      )}
       {share(host && memoryRatio(host), isFound('memory'))}
       {share(host && diskRatio(host), isFound('diskSpace'))}
     </tr>

@@ -1,7 +1,7 @@
 /** A cluster at a glance. With five nodes it fits a window of 1280 x 800; the charts take the height that is left. */
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { isHolding } from '../../../live/fault-state.ts';
-import { useSecond } from '../../../state/clock.ts';
+import { useEngineReached } from '../../../state/connection.ts';
 import { useSoon } from '../../../ui/use-soon.ts';
 import { LazyCharts } from '../lazy-charts.tsx';
 import { linkViews } from '../topology/links.ts';
@@ -14,7 +14,7 @@ import { TrialSteps } from './trial-steps.tsx';
 export function OverviewTab({ cluster }: { cluster: ClusterView }) {
   // The lower part is rendered later, so that no single frame renders everything.
   const isWhole = useSoon(true, false);
-  const links = linkViews(cluster, cluster.faults.filter(isHolding), useSecond());
+  const links = linkViews(cluster, cluster.faults.filter(isHolding), useEngineReached());
   const isSlowed = cluster.faults.some((fault) => isHolding(fault) && (fault.impairs?.links.length ?? 0) > 0);
   const hasBadLink = isSlowed || links.some(({ state }) => state === 'cut' || state === 'down');
   return (

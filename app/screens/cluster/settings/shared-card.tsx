@@ -40,7 +40,7 @@ export function SharedCard({ cluster }: { cluster: ClusterView }) {
       testId="shared-card"
       aside={
         <span className="flex items-center gap-2">
-          <Age at={dataUpdatedAt === 0 ? null : engineTime(dataUpdatedAt)} always />
+          <Age at={dataUpdatedAt === 0 ? null : engineTime(dataUpdatedAt)} />
           <Button needsEngine size="sm" disabled={isFetching} onClick={again}>
             {isFetching ? 'Asking hosts…' : 'Refresh'}
           </Button>

@@ -27,7 +27,7 @@ export function OpenIncident({ cluster }: { cluster: ClusterView }) {
   const isOpen = incident?.endedAtUnixMs === null;
   return (
     <a
-      href={isOpen ? href : formatRoute({ screen: 'incidents', clusterId: cluster.clusterId })}
+      href={isOpen ? href : `${formatRoute({ screen: 'incidents', clusterId: cluster.clusterId })}?last=5m`}
       data-testid="status-incident"
       className="inline-flex items-center gap-1 text-accent underline"
     >

@@ -21,9 +21,9 @@ it('does not count an unknown link as up', () => {
   expect(said({}, true)).toBe('All other nodes hear each other, directly or through other nodes.');
   const all = { '1>2': 'unknown', '2>1': 'unknown', '1>3': 'unknown', '3>1': 'unknown' } as const;
   expect(said({ ...all, '2>3': 'unknown', '3>2': 'unknown' })).toBe('It is unknown which nodes hear each other.');
-  expect(said({ '1>3': 'unknown', '2>3': 'unknown' })).toBe('{node-1, node-2}; the rest is unknown.');
+  expect(said({ '1>3': 'unknown', '2>3': 'unknown' })).toBe('node-1 and node-2 hear each other; the rest is unknown.');
 });
 
 it('names the groups that are certainly separated', () => {
-  expect(said({ '1>3': 'cut', '3>1': 'cut', '3>2': 'down' })).toBe('{node-1, node-2}  |  {node-3}');
+  expect(said({ '1>3': 'cut', '3>1': 'cut', '3>2': 'down' })).toBe('Split: node-3 cut off from node-1 and node-2.');
 });

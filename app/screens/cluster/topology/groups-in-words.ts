@@ -1,4 +1,6 @@
 /** Describes which nodes hear each other. */
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { groupsTitle } from '../../../../electron/contract/partitions.ts';
 import { groupsOf } from './groups.ts';
 import type { LinkView } from './links.ts';
 
@@ -19,9 +21,11 @@ export function groupsInWords(at: {
     slots,
     notUp.filter(({ state }) => state !== 'unknown'),
   );
-  const named = (groups: number[][]) => groups.map((group) => `{${group.map(nameOf).join(', ')}}`).join('  |  ');
+  const named = certain.map((group) => group.map(nameOf));
   // Unknown links could connect some of these groups.
-  if (possible.length === certain.length) return named(certain);
-  const known = certain.filter((group) => group.length > 1);
-  return known.length === 0 ? 'It is unknown which nodes hear each other.' : `${named(known)}; the rest is unknown.`;
+  if (possible.length === certain.length) return `Split: ${groupsTitle(named)}.`;
+  const known = named.filter((group) => group.length > 1).map((group) => `${listed(group)} hear each other`);
+  return known.length === 0
+    ? 'It is unknown which nodes hear each other.'
+    : `${known.join('; ')}; the rest is unknown.`;
 }

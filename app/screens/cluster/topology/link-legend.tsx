@@ -14,14 +14,14 @@ const words: readonly (readonly [LinkState, string])[] = [
 ];
 
 /** Describes which nodes hear each other, and explains the kinds of lines in the graph. */
-export function LinkLegend(props: { links: readonly LinkView[]; cluster: ClusterView; nowUnixMs: number }) {
+export function LinkLegend(props: { links: readonly LinkView[]; cluster: ClusterView; isCurrent: boolean }) {
   const { links, cluster } = props;
-  const down = cluster.nodes.filter((node) => isDown(node, props.nowUnixMs));
+  const down = cluster.nodes.filter((node) => isDown(node, props.isCurrent));
   const there = new Set(links.map((link) => link.state));
   const slots = cluster.nodes.filter((node) => !down.includes(node)).map((node) => node.memberSlot);
   return (
     <div className="mt-1 grid gap-1.5 text-center">
-      <p className="name text-xs text-dim">
+      <p className="name text-xs text-balance text-dim">
         {groupsInWords({ slots, others: down.length > 0, links, nameOf: (slot) => nodeNameOf(cluster, slot) })}
         {down.length > 0 && (
           <span className="block text-faint">Not running: {listed(down.map(({ name }) => name))}</span>

@@ -2,11 +2,9 @@ import { expect, it } from 'vitest';
 import type { ClusterView, NodeView } from '../../../../electron/contract/model.ts';
 import { linkKey, linkViews, pairsOf } from './links.ts';
 
-const NOW = 100_000;
-
 function node(
   memberSlot: number,
-  part: { hears?: number[]; at?: number; condition?: NodeView['condition'] },
+  part: { hears?: number[]; isOld?: boolean; condition?: NodeView['condition'] },
 ): NodeView {
   const peers = [1, 2, 3]
     .filter((slot) => slot !== memberSlot)
@@ -14,23 +12,22 @@ function node(
       memberSlot: slot,
       connected: true,
       roundTripMs: 0.4,
-      heardMsAgo: (part.hears?.includes(slot) ?? true) ? 40 : 4000,
     }));
   return {
     memberSlot,
     condition: part.condition ?? 'follower',
-    observedAtUnixMs: part.at ?? NOW,
-    sample: { peers },
+    hears: part.hears ?? [1, 2, 3],
+    sample: part.isOld ? null : { peers },
   } as unknown as NodeView;
 }
 
 const states = (nodes: NodeView[], cuts: { from: number; to: number }[] = []) => {
   const cluster = { nodes } as unknown as ClusterView;
-  return Object.fromEntries(linkViews(cluster, [{ links: cuts }], NOW).map((link) => [linkKey(link), link.state]));
+  return Object.fromEntries(linkViews(cluster, [{ links: cuts }], true).map((link) => [linkKey(link), link.state]));
 };
 
 it('distinguishes up, down, cut and unknown per direction, as the receiver reports', () => {
-  const found = states([node(1, {}), node(2, { hears: [1] }), node(3, { at: NOW - 60_000 })], [{ from: 2, to: 1 }]);
+  const found = states([node(1, {}), node(2, { hears: [1] }), node(3, { isOld: true })], [{ from: 2, to: 1 }]);
   expect(found).toEqual({
     '1>2': 'up',
     '1>3': 'unknown',
@@ -43,7 +40,7 @@ it('distinguishes up, down, cut and unknown per direction, as the receiver repor
 
 it('does not count an open connection or an old round-trip time as heard', () => {
   const cluster = { nodes: [node(1, { hears: [] }), node(2, {})] } as unknown as ClusterView;
-  expect(linkViews(cluster, [], NOW)[1]).toEqual({ from: 2, to: 1, state: 'down', roundTripMs: null });
+  expect(linkViews(cluster, [], true)[1]).toEqual({ from: 2, to: 1, state: 'down', roundTripMs: null });
 });
 
 it('shows the links of a stopped node as stopped, not as cut', () => {
@@ -51,7 +48,12 @@ it('shows the links of a stopped node as stopped, not as cut', () => {
   expect([found['1>2'], found['3>1'], found['2>3']]).toEqual(['stopped', 'stopped', 'up']);
 });
 
+it('knows no link while the engine does not answer', () => {
+  const nodes = [node(1, { condition: 'stopped' }), node(2, {})];
+  expect(linkViews({ nodes }, [], false).map(({ state }) => state)).toEqual(['unknown', 'unknown']);
+});
+
 it('pairs the two directions of each link once', () => {
   const cluster = { nodes: [node(1, {}), node(2, {}), node(3, {})] } as unknown as ClusterView;
-  expect(pairsOf(linkViews(cluster, [], NOW))).toHaveLength(3);
+  expect(pairsOf(linkViews(cluster, [], true))).toHaveLength(3);
 });

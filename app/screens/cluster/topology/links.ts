@@ -1,8 +1,5 @@
 /** The states of a cluster's directed links. */
 import type { ClusterView, FaultView, Link, NodeView } from '../../../../electron/contract/model.ts';
-import { conditionAt } from '../../../live/shown-health.ts';
-import { freshnessOf } from '../../../words/freshness.ts';
-import { isHeard } from './heard.ts';
 
 /** `stopped`: one of the two nodes does not run. */
 export type LinkState = 'up' | 'down' | 'cut' | 'stopped' | 'unknown';
@@ -23,12 +20,12 @@ export function linkOf(key: string): Link {
 
 /**
  * A link is up if the receiving node hears the sender. A link that an active fault cuts counts as cut, whatever the
- * nodes report. Without a fresh report of the receiver, the link is unknown.
+ * nodes report. Without a fresh report of the receiver, the link is unknown. `isCurrent`: the engine answers.
  */
 export function linkViews(
   cluster: Pick<ClusterView, 'nodes'>,
   cuts: readonly Pick<FaultView, 'links'>[],
-  nowUnixMs: number,
+  isCurrent: boolean,
 ): readonly LinkView[] {
   const cut = new Set(cuts.flatMap((fault) => fault.links.map(linkKey)));
   return cluster.nodes.flatMap((from) =>
@@ -36,12 +33,11 @@ export function linkViews(
       .filter((to) => to !== from)
       .map((to): LinkView => {
         const link = { from: from.memberSlot, to: to.memberSlot };
-        if (isDown(from, nowUnixMs) || isDown(to, nowUnixMs)) return { ...link, state: 'stopped', roundTripMs: null };
+        if (isDown(from, isCurrent) || isDown(to, isCurrent)) return { ...link, state: 'stopped', roundTripMs: null };
         if (cut.has(linkKey(link))) return { ...link, state: 'cut', roundTripMs: null };
-        const known = to.sample !== null && freshnessOf(to.observedAtUnixMs, nowUnixMs) === 'fresh';
-        const peer = known ? to.sample?.peers.find((each) => each.memberSlot === from.memberSlot) : undefined;
+        const peer = isCurrent ? to.sample?.peers.find((each) => each.memberSlot === from.memberSlot) : undefined;
         if (peer === undefined) return { ...link, state: 'unknown', roundTripMs: null };
-        return isHeard(peer)
+        return to.hears?.includes(from.memberSlot)
           ? { ...link, state: 'up', roundTripMs: peer.roundTripMs }
           : { ...link, state: 'down', roundTripMs: null };
       }),
@@ -49,9 +45,8 @@ export function linkViews(
 }
 
 /** Whether the node is known not to run. */
-export function isDown(node: Pick<NodeView, 'condition' | 'observedAtUnixMs'>, nowUnixMs: number): boolean {
-  const condition = conditionAt(node, nowUnixMs);
-  return condition === 'stopped' || condition === 'failed';
+export function isDown({ condition }: Pick<NodeView, 'condition'>, isCurrent: boolean): boolean {
+  return isCurrent && (condition === 'stopped' || condition === 'failed');
 }
 
 /** The two directions between two nodes. */

@@ -2,7 +2,7 @@ import type { ReactNode } from 'react';
 import type { ClusterView, Link } from '../../../../electron/contract/model.ts';
 import { waysOf } from '../../../actions/remedy-ways.ts';
 import { isHolding } from '../../../live/fault-state.ts';
-import { useSecond } from '../../../state/clock.ts';
+import { useEngineReached } from '../../../state/connection.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FindingIcon } from '../../../ui/condition.tsx';
@@ -18,16 +18,16 @@ export function TopologyCard(props: {
   children?: ReactNode;
 }) {
   const { cluster, drawn = [], className = '', children } = props;
-  const second = useSecond();
-  const links = linkViews(cluster, [...cluster.faults.filter(isHolding), { links: [...drawn] }], second);
+  const isCurrent = useEngineReached();
+  const links = linkViews(cluster, [...cluster.faults.filter(isHolding), { links: [...drawn] }], isCurrent);
   return (
     <Card
       title={drawn.length > 0 ? 'Topology with the partition' : 'Topology'}
       aside="round trip, ms"
       className={className}
     >
-      <TopologyGraph cluster={cluster} links={links} nowUnixMs={second} />
-      <LinkLegend links={links} cluster={cluster} nowUnixMs={second} />
+      <TopologyGraph cluster={cluster} links={links} isCurrent={isCurrent} />
+      <LinkLegend links={links} cluster={cluster} isCurrent={isCurrent} />
       {children}
     </Card>
   );

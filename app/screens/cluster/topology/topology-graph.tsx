@@ -5,7 +5,6 @@
 import { useState } from 'react';
 import { type ClusterView, formatBallot, type NodeView } from '../../../../electron/contract/model.ts';
 import { type NodeState, nodeStateOf } from '../../../live/node-state.ts';
-import { useEngineReached } from '../../../state/connection.ts';
 import { nodeColour } from '../../../ui/node-colour.ts';
 import { Segmented } from '../../../ui/segmented.tsx';
 import { formatMs } from '../../../words/format.ts';
@@ -16,9 +15,8 @@ import { strokes } from './strokes.ts';
 /** Room for the names of the groups. */
 const MARGIN = { x: 44, y: 24 };
 
-export function TopologyGraph(props: { cluster: ClusterView; links: readonly LinkView[]; nowUnixMs: number }) {
+export function TopologyGraph(props: { cluster: ClusterView; links: readonly LinkView[]; isCurrent: boolean }) {
   const { nodes } = props.cluster;
-  const at = { nowUnixMs: props.nowUnixMs, isCurrent: useEngineReached() };
   const [chosenKey, setKey] = useState('');
   const keys = groupingKeys(nodes);
   const key = keys.includes(chosenKey) ? chosenKey : keys[0];
@@ -67,7 +65,7 @@ export function TopologyGraph(props: { cluster: ClusterView; links: readonly Lin
           <NodeDot
             key={node.nodeId}
             node={node}
-            state={nodeStateOf(node, props.cluster, at)}
+            state={nodeStateOf(node, props.cluster, props.isCurrent)}
             at={places.get(node.memberSlot) ?? { x: 0, y: 0 }}
             radius={radius}
           />

@@ -9,7 +9,7 @@ import { MaintenanceMark } from '../../../live/maintenance.tsx';
 import { formatRoute } from '../../../route/route.ts';
 import { useAtNow } from '../../../state/clock.ts';
 import { FindingIcon, FindingMark, HostReachability } from '../../../ui/condition.tsx';
-import { Age, Ago, Figure, Share } from '../../../ui/figures.tsx';
+import { Ago, Figure, type Seen, Share } from '../../../ui/figures.tsx';
 import { Swatch } from '../../../ui/swatch.tsx';
 import { useIsNear } from '../../../ui/use-is-near.ts';
 import { formatAge, formatMs, formatOffset, plural } from '../../../words/format.ts';
@@ -54,7 +54,6 @@ export const HostRow = memo(
             >
               {host.name}
             </a>
-            {isHeard && isNear && <Age at={host.sampledAtUnixMs} />}
             <MaintenanceMark hostId={host.hostId} />
             {host.labels && (
               <span className="block max-w-48 truncate text-2xs font-normal text-faint">
@@ -96,28 +95,31 @@ export const HostRow = memo(
 );
 
 function Cells({ host, health, nodes }: Omit<HostFigures, 'told'>) {
-  const { sample, atUnixMs: at } = knownOfHost(host);
+  const { sample, ...seen } = knownOfHost(host);
   const isFound = (figure: HealthReason['figure']) => health?.reasons.some((one) => one.figure === figure) === true;
   return (
     <>
       <td className="pr-3">
-        <Share ratio={sample?.cpuRatio ?? null} at={at} isHigh={isFound('cpu')} />
+        <Share ratio={sample?.cpuRatio ?? null} seen={seen} isHigh={isFound('cpu')} />
       </td>
       <td className="pr-3">
-        <Share ratio={memoryRatio(host)} at={at} isHigh={isFound('memory')} />
+        <Share ratio={memoryRatio(host)} seen={seen} isHigh={isFound('memory')} />
       </td>
       <td className="pr-3">
-        <Share ratio={diskRatio(host)} at={at} isHigh={isFound('diskSpace')} />
+        <Share ratio={diskRatio(host)} seen={seen} isHigh={isFound('diskSpace')} />
       </td>
       <td className="pr-3">{nodes.every(doesNotRun) ? notTold : <Fsync nodes={nodes} />}</td>
       <td className="pr-3">
-        <Figure value={health?.driveLevel == null ? notTold : <FindingMark level={health.driveLevel} />} at={at} />
+        <Figure value={health?.driveLevel == null ? notTold : <FindingMark level={health.driveLevel} />} seen={seen} />
       </td>
       <td className="pr-3">
-        <Figure value={health?.hottestCelsius == null ? notTold : `${Math.round(health.hottestCelsius)} °C`} at={at} />
+        <Figure
+          value={health?.hottestCelsius == null ? notTold : `${Math.round(health.hottestCelsius)} °C`}
+          seen={seen}
+        />
       </td>
       <td className="pr-3">
-        <ClockOffset offsetMs={host.clockOffsetMs} at={at} isOff={isClockOff(health)} />
+        <ClockOffset offsetMs={host.clockOffsetMs} seen={seen} isOff={isClockOff(health)} />
       </td>
     </>
   );
@@ -223,13 +225,12 @@ function doesNotRun({ condition }: NodeView): boolean {
 
 /** The highest latency of the host's nodes. A node without writes is idle, not unknown. */
 function Fsync({ nodes }: { nodes: readonly NodeView[] }) {
-  const measured = nodes.filter((node) => knownOfNode(node).sample !== null);
+  const seen = nodes.map(knownOfNode).find(({ sample }) => sample !== null) ?? { atUnixMs: null, isCurrent: false };
   const samples = nodes.flatMap((node) => knownOfNode(node).sample ?? []);
   const slowest = fsyncP99Ms(nodes);
-  const at = measured.length === 0 ? null : Math.max(...measured.map((node) => node.observedAtUnixMs ?? 0));
-  if (measured.length > 0 && slowest === null)
-    return <Figure value={<span className="text-faint">{unmeasured(samples)}</span>} at={at} />;
-  return <Figure value={slowest === null ? null : formatMs(slowest)} unit="ms" at={at} />;
+  if (samples.length > 0 && slowest === null)
+    return <Figure value={<span className="text-faint">{unmeasured(samples)}</span>} seen={seen} />;
+  return <Figure value={slowest === null ? null : formatMs(slowest)} unit="ms" seen={seen} />;
 }
 
 function Since({ at }: { at: number }) {
@@ -242,10 +243,10 @@ function Since({ at }: { at: number }) {
   );
 }
 
-function ClockOffset({ offsetMs, at, isOff }: { offsetMs: number | null; at: number | null; isOff: boolean }) {
+function ClockOffset({ offsetMs, seen, isOff }: { offsetMs: number | null; seen: Seen; isOff: boolean }) {
   return (
     <span className={isOff ? 'font-medium text-warn' : undefined}>
-      <Figure value={offsetMs === null ? null : `${formatOffset(offsetMs)}${isOff ? ' ↑' : ''}`} at={at} />
+      <Figure value={offsetMs === null ? null : `${formatOffset(offsetMs)}${isOff ? ' ↑' : ''}`} seen={seen} />
     </span>
   );
 }

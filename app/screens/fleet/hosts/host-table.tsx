@@ -7,7 +7,6 @@ import { useSecond } from '../../../state/clock.ts';
 import { useEngineReached } from '../../../state/connection.ts';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
-import { freshnessOf } from '../../../words/freshness.ts';
 import { figuresOf, type HostFigures } from '../../../live/host-figures.ts';
 import { type HostSort, orderOf, worstFirst } from './host-order.ts';
 import { HostRow } from './host-row.tsx';
@@ -31,7 +30,6 @@ export function HostTable({ hosts, clusters }: { hosts: readonly HostView[]; clu
   const rows = figuresOf(hosts, useHostHealths(), clusters);
   const order = useCalmOrder(rows, sort);
   const reached = useEngineReached();
-  const second = useSecond();
   const choose = (by: HostSort['by']) => setSort({ by, reversed: sort.by === by && !sort.reversed });
   return (
     <Card title="Hosts" aside="one SSH connection each · those with a node are sampled once a second">
@@ -53,7 +51,7 @@ export function HostTable({ hosts, clusters }: { hosts: readonly HostView[]; clu
           </thead>
           {order.map((hostId) => {
             const row = rows.find(({ host }) => host.hostId === hostId);
-            const isHeard = reached && freshnessOf(row?.host.sampledAtUnixMs ?? null, second) !== 'unknown';
+            const isHeard = reached && row?.host.sample != null;
             return row && <HostRow key={hostId} {...row} reached={reached} isHeard={isHeard} />;
           })}
         </table>

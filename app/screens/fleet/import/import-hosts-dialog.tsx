@@ -1,5 +1,5 @@
 /**
- * Adds hosts from the SSH configuration or an Ansible inventory on the engine's computer. Each unknown host key is
+ * Adds hosts from the SSH configuration or an Ansible inventory on the computer where Synod runs. Each unknown host key is
  * confirmed by itself.
  */
 import { useMutation, useQuery } from '@tanstack/react-query';
@@ -48,7 +48,7 @@ export function ImportHostsDialog(props: {
       onClose={props.onClose}
       size="lg"
       title="Import hosts"
-      description="From a file on the engine's computer, with their users, keys and jump hosts. Nothing is changed on them."
+      description="From a file on the computer where Synod runs, with their users, keys and jump hosts. Nothing is changed on them."
       verb={`Import ${plural(chosen.length, 'host')}`}
       formButton={{ label: 'Type an address instead…', look: 'ghost', onClick: props.onAdd }}
       order={chosen.length === 0 ? null : chosen}

@@ -41,7 +41,7 @@ export function Drives(props: { host: HostView; details: HostHealth; onAccepted:
             <AcceptDrives host={props.host} isOffered={changed} onAccepted={props.onAccepted} />
             <span>
               read every ten minutes, last
-              <Age at={at} always />
+              <Age at={at} />
             </span>
           </span>
         )

@@ -16,7 +16,7 @@ export function SectionCard(props: {
   const age = at !== null && (
     <>
       read
-      <Age at={at} always />
+      <Age at={at} />
     </>
   );
   return (

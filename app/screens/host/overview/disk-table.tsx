@@ -8,7 +8,7 @@ import { type Columns } from '../../../../electron/contract/tables.ts';
 import { knownOfHost } from '../../../live/last-known.ts';
 import { useSecond } from '../../../state/clock.ts';
 import { Card } from '../../../ui/card.tsx';
-import { Age, Figure, Share } from '../../../ui/figures.tsx';
+import { AgeIfOld, Figure, type Seen, Share } from '../../../ui/figures.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { formatMs } from '../../../words/format.ts';
 import { forecastInWords } from './forecast.ts';
@@ -16,27 +16,27 @@ import { forecastInWords } from './forecast.ts';
 type Disk = NonNullable<HostView['sample']>['disks'][number];
 
 export function DiskTable({ host, details }: { host: HostView; details: HostHealth | null }) {
-  const { sample, atUnixMs: at } = knownOfHost(host);
+  const { sample, ...seen } = knownOfHost(host);
   const disks = sample?.disks ?? [];
   return (
-    <Card title="Disks" testId="disks" aside={<Age at={at} />}>
+    <Card title="Disks" testId="disks" aside={<AgeIfOld seen={seen} />}>
       {disks.length === 0 && <p className="text-dim">The disks of this host are unknown.</p>}
       {disks.length > 0 && (
         <div className="overflow-x-auto">
-          <Table className="whitespace-nowrap" rows={disks} columns={diskColumns(at, details)} />
+          <Table className="whitespace-nowrap" rows={disks} columns={diskColumns(seen, details)} />
         </div>
       )}
     </Card>
   );
 }
 
-function diskColumns(at: number | null, details: HostHealth | null): Columns<Disk, ReactNode> {
+function diskColumns(seen: Seen, details: HostHealth | null): Columns<Disk, ReactNode> {
   // null: there was no such request in the last second, or the kernel does not measure it.
   const figure = (value: number | null, format: (value: number) => string, unit?: string) =>
     value === null ? (
-      <Figure value={notTold} at={at} />
+      <Figure value={notTold} seen={seen} />
     ) : (
-      <Figure value={format(value)} at={at} {...(unit && { unit })} />
+      <Figure value={format(value)} seen={seen} {...(unit && { unit })} />
     );
   return {
     disk: (disk) => (
@@ -51,9 +51,12 @@ function diskColumns(at: number | null, details: HostHealth | null): Columns<Dis
         </span>
       </>
     ),
-    used: ({ totalBytes, freeBytes }) => {
+    used: ({ mountPoint, totalBytes, freeBytes }) => {
       const ratio = shareOf(totalBytes, freeBytes);
-      return <Share ratio={ratio} at={at} isHigh={(ratio ?? 0) >= 0.85} />;
+      const isFound = details?.reasons.some(
+        ({ figure: about, subject }) => about === 'diskSpace' && subject === `disk ${mountPoint}`,
+      );
+      return <Share ratio={ratio} seen={seen} isHigh={isFound === true} />;
     },
     free: ({ totalBytes, freeBytes }) => (
       <>

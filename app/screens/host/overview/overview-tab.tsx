@@ -6,19 +6,17 @@ import { fleet } from '../../../live/fleet.ts';
 import { isUnsampled, knownOfHost } from '../../../live/last-known.ts';
 import { nodeStateOf } from '../../../live/node-state.ts';
 import { NodeStateMark } from '../../../live/node-state-mark.tsx';
-import { conditionAt } from '../../../live/shown-health.ts';
 import { useLinkAtTime } from '../../../route/router.ts';
-import { useNow, useSecond } from '../../../state/clock.ts';
+import { useSecond } from '../../../state/clock.ts';
 import { useEngineReached } from '../../../state/connection.ts';
 import { useStore } from '../../../state/store.ts';
 import { Card } from '../../../ui/card.tsx';
 import { FindingIcon } from '../../../ui/condition.tsx';
-import { Age, Unknown } from '../../../ui/figures.tsx';
+import { AgeIfOld, Unknown } from '../../../ui/figures.tsx';
 import { KeyFigure, KeyFigureRow } from '../../../ui/key-figure.tsx';
 import { Prose } from '../../../ui/prose.tsx';
 import { Swatch } from '../../../ui/swatch.tsx';
 import { formatOffset } from '../../../words/format.ts';
-import { freshnessOf } from '../../../words/freshness.ts';
 import { CheckCard } from '../setup/check-card.tsx';
 import { Facts } from '../setup/facts.tsx';
 import { BusiestPrograms } from './busiest-programs.tsx';
@@ -81,7 +79,11 @@ function FillingDisks({ details }: { details: HostHealth | null }) {
 function Findings({ health }: { health: HostHealthSummary | null }) {
   const heard = health !== null && health.level !== 'unknown';
   return (
-    <Card title="Findings" testId="findings" aside={<Age at={health?.sampledAtUnixMs ?? null} />}>
+    <Card
+      title="Findings"
+      testId="findings"
+      aside={<AgeIfOld seen={{ atUnixMs: health?.sampledAtUnixMs ?? null, isCurrent: health?.level !== 'unknown' }} />}
+    >
       {!heard && (
         <p className="text-dim">
           <Unknown /> The host does not answer, so it cannot be checked.
@@ -122,10 +124,9 @@ function Findings({ health }: { health: HostHealthSummary | null }) {
 
 /** The host's most important figures, current or last known. */
 function HostFigures({ host, health }: { host: HostView; health: HostHealthSummary | null }) {
-  const now = useNow();
   const reached = useEngineReached();
   const { sample, atUnixMs } = knownOfHost(host);
-  const isCurrent = reached && freshnessOf(atUnixMs, now) === 'fresh';
+  const isCurrent = reached && host.sample !== null;
   const { memoryTotalBytes: total = null, memoryAvailableBytes: available = null } = sample ?? {};
   const hottest = sample === null ? null : (health?.hottestCelsius ?? null);
   const { cpuRatio = null, load1 = null, uptimeSeconds = null } = sample ?? {};
@@ -164,7 +165,6 @@ function NotTold() {
 /** The nodes on a host, with the sync latency of their disk. */
 function HostNodes({ host, details }: { host: HostView; details: HostHealth | null }) {
   const linkTo = useLinkAtTime();
-  const now = useSecond();
   const isCurrent = useEngineReached();
   const clusters = useStore(fleet, (value) => value?.clusters) ?? [];
   const here = clusters.flatMap((cluster) =>
@@ -186,10 +186,10 @@ function HostNodes({ host, details }: { host: HostView; details: HostHealth | nu
               </a>
               <span className="name truncate text-dim">of {cluster.name}</span>
               <span className="ml-auto shrink-0">
-                <NodeStateMark state={nodeStateOf(node, cluster, { nowUnixMs: now, isCurrent })} />
+                <NodeStateMark state={nodeStateOf(node, cluster, isCurrent)} />
               </span>
             </div>
-            {conditionAt(node, now) !== 'unknown' && (
+            {isCurrent && node.condition !== 'unknown' && (
               <p className="mt-0.5 pl-[18px] text-xs text-dim">
                 {details?.syncs.find(({ nodeId }) => nodeId === node.nodeId)?.text ?? ''}
               </p>

@@ -13,7 +13,7 @@ export function Facts({ host }: { host: HostView }) {
         facts !== null && (
           <>
             read
-            <Age at={facts.gatheredAtUnixMs} always />
+            <Age at={facts.gatheredAtUnixMs} />
           </>
         )
       }

@@ -1,0 +1,16 @@
+/** A young cluster's axis begins at its birth, and grows. */
+import type { Recording } from '../live/recording.ts';
+import { figureAt } from '../live/rows.ts';
+
+/** Installing a cluster takes less than this. Unknown time after it is shown as unknown. */
+const SETUP_MS = 10 * 60_000;
+
+/** `series` has its first value when the subject begins to work. */
+export function sinceBirth(recording: Recording, createdAtUnixMs: number, series: string): Recording {
+  const { rows, fromUnixMs, toUnixMs } = recording;
+  const first = rows.find((row) => figureAt(row, series) !== null)?.t ?? toUnixMs;
+  const bornAt = Math.min(first < createdAtUnixMs + SETUP_MS ? first : createdAtUnixMs, toUnixMs - 1000);
+  return bornAt <= fromUnixMs
+    ? recording
+    : { ...recording, fromUnixMs: bornAt, rows: rows.filter(({ t }) => t >= bornAt) };
+}

@@ -1,0 +1,70 @@
+import { expect, it } from 'vitest';
+import { figureAt, rowsOf } from '../../live/rows.ts';
+import { chartsOfSeries } from './cluster-specs.ts';
+import { lagSpans, withLag } from './progress.ts';
+
+const lines = ['a', 'b'].map((name) => ({ series: `${name}/decidedUpTo`, name, colour: '', group: null }));
+
+function progress(a: (second: number) => number, b: (second: number) => number | null) {
+  const seconds = Array.from({ length: 30 }, (_, at) => at);
+  const series = { 'a/decidedUpTo': seconds.map(a), 'b/decidedUpTo': seconds.map(b) };
+  const rows = withLag(rowsOf({ atUnixMs: seconds.map((at) => at * 1000), series }));
+  const spans = lagSpans({ rows, fromUnixMs: 0, toUnixMs: 29_000, notice: null }, lines);
+  return {
+    last: lines.map((line) => figureAt(rows.at(-1), line.series)),
+    notes: spans.map((one) => `${one.fromUnixMs / 1000} ${one.text}`),
+  };
+}
+
+it('shows no node ahead because it was sampled later', () => {
+  expect(
+    progress(
+      (at) => at * 100,
+      (at) => at * 100 + 90,
+    ),
+  ).toEqual({ last: [2900, 2900], notes: [] });
+});
+
+it('names a node that is 50 slots behind on a log of a million', () => {
+  expect(
+    progress(
+      () => 1e6,
+      () => 1e6 - 50,
+    ).notes,
+  ).toEqual(['0 b: 50 slots behind']);
+});
+
+it('dates a lag from when the node stood still', () => {
+  expect(
+    progress(
+      (at) => at,
+      (at) => (at > 10 && at <= 20 ? 10 : at),
+    ).notes,
+  ).toEqual(['11 b: up to 10 slots behind']);
+});
+
+it('takes a restore for no lag, and a silent node for no lag either', () => {
+  expect(
+    progress(
+      (at) => at % 20,
+      (at) => at % 20,
+    ).notes,
+  ).toEqual([]);
+  expect(
+    progress(
+      (at) => at,
+      (at) => (at > 10 ? null : at),
+    ).notes,
+  ).toEqual(['10 b: no samples']);
+});
+
+it('draws a host once while it has two members', () => {
+  const members = [1, 4].map((memberSlot) => ({
+    memberSlot,
+    nodeId: `n-${memberSlot}`,
+    name: '',
+    hostId: 'h-1',
+    hostName: 'db1',
+  }));
+  expect(chartsOfSeries(['h-1/cpuRatio'], members)).toMatchObject([{ title: 'Host CPU', lines: [{ name: 'db1' }] }]);
+});

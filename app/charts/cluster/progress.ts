@@ -1,0 +1,84 @@
+/** How far each node's log has come. Nodes are sampled at different moments, which must not look like a lag. */
+import type { Recording } from '../../live/recording.ts';
+import { figureAt, heldValues, type Row, rowsOf } from '../../live/rows.ts';
+import { plural } from '../../words/format.ts';
+import type { ChartLine } from '../chart-line.ts';
+import { gapsIn } from '../gaps.ts';
+import type { Span } from '../spans.tsx';
+
+const DECIDED = '/decidedUpTo';
+/** The samples of one row were taken within this time. */
+const SKEW_MS = 2000;
+
+export const lagKey = (decided: string) => decided.replace(DECIDED, '/lag');
+
+/**
+ * A node lags if it lacks slots that another one had `SKEW_MS` earlier. The others get the slot that all of them have
+ * reached. Adds a series with each node's lag.
+ */
+export function withLag(rows: readonly Row[]): readonly Row[] {
+  const keys = Object.keys(rows.at(-1)?.columns ?? {}).filter((key) => key.endsWith(DECIDED));
+  const slots = rows.map((row) => keys.map((key) => figureAt(row, key)));
+  const heads = slots.map((all) => Math.max(...all.map((slot) => slot ?? 0)));
+  let earlier = -1;
+  const lagging = rows.map(({ t }, at) => {
+    // Neighbouring rows of a long period may hold the end of one interval and the beginning of the next.
+    while (earlier < at - 2 && (rows[earlier + 1]?.t ?? t) <= t - SKEW_MS) earlier += 1;
+    // After a restore the log begins anew, at a lower slot.
+    const due = (heads[earlier] ?? 0) > (heads[at] ?? 0) ? 0 : (heads[earlier] ?? 0);
+    return (slots[at] ?? []).map((slot) => slot !== null && slot < due);
+  });
+  // The lag began when the node came to stand still.
+  for (let at = rows.length - 2; at >= 0; at--)
+    lagging[at] = (slots[at] ?? []).map((slot, node) => {
+      const isStuck = lagging[at + 1]?.[node] && slot === slots[at + 1]?.[node] && slot !== heads[at];
+      return Boolean(lagging[at]?.[node] || isStuck);
+    });
+  const reached = slots.map((all, at) =>
+    Math.min(...all.flatMap((slot, node) => (lagging[at]?.[node] ? [] : (slot ?? [])))),
+  );
+  const series = keys.flatMap((key, node) => {
+    const column = (figure: (own: number, all: number) => number) =>
+      reached.map((all, at) => {
+        const own = slots[at]?.[node] ?? null;
+        return own === null ? null : figure(own, all);
+      });
+    return [
+      [key, column(Math.min)],
+      [lagKey(key), column((own, all) => Math.max(0, all - own))],
+    ];
+  });
+  return rowsOf({ atUnixMs: rows.map(({ t }) => t), series: Object.fromEntries(series) });
+}
+
+/** A lag that has ended has 0 as its last value. One that grows is larger by now. */
+function lagText(slots: readonly number[]): string {
+  const [before = 0, last = 0] = slots.slice(-2);
+  if (last === 0) return `up to ${plural(Math.max(...slots), 'slot')}`;
+  return `${last > before ? 'at least ' : ''}${plural(last, 'slot')}`;
+}
+
+/** Names each lag, however small it is beside the log, and each time in which one node alone gave no samples. */
+export function lagSpans(recording: Recording, lines: readonly ChartLine[]): Span[] {
+  const { rows, fromUnixMs } = recording;
+  const ofAll = gapsIn(recording, (row) => lines.some(({ series }) => figureAt(row, series) !== null));
+  return lines.flatMap(({ series, name, colour }) => {
+    const key = lagKey(series);
+    const lagAt = (row: Row) => figureAt(row, key) ?? 0;
+    const known = rows.filter((row) => figureAt(row, key) !== null);
+    const lags = heldValues(known, (row) => lagAt(row) > 0)
+      .filter((period) => period.value && period.toUnixMs - period.fromUnixMs > SKEW_MS)
+      .map((period) => {
+        const slots = known.filter(({ t }) => t >= period.fromUnixMs && t <= period.toUnixMs).map(lagAt);
+        return { ...period, colour, text: `${name}: ${lagText(slots)} behind` };
+      });
+    const silences = gapsIn(recording, (row) => figureAt(row, series) !== null)
+      .filter((gap) => gap.fromUnixMs > fromUnixMs)
+      .filter(
+        (gap) =>
+          !ofAll.some((all) => all.fromUnixMs - gap.fromUnixMs <= SKEW_MS && gap.toUnixMs - all.toUnixMs <= SKEW_MS),
+      )
+      .map((gap) => ({ ...gap, colour, text: `${name}: no samples` }));
+    return [...lags, ...silences];
+  });
+}

@@ -1,0 +1,35 @@
+import { expect, it } from 'vitest';
+import { figureAt } from '../live/rows.ts';
+import { sinceBirth } from './birth.ts';
+import { gapsIn } from './gaps.ts';
+import { recorded } from './recording-under-test.ts';
+import { reignsIn } from './reigns.ts';
+
+const seconds = (one: { fromUnixMs: number; toUnixMs: number }) => `${one.fromUnixMs / 1000}-${one.toUnixMs / 1000}`;
+
+it.each([
+  ['1.1....1..', []],
+  ['1........1', ['0-9']],
+  ['........11........', ['0-8', '9-17']],
+])('hatches %s at %j', (a, gaps) => {
+  expect(gapsIn(recorded({ a }), (row) => figureAt(row, 'a') !== null).map(seconds)).toEqual(gaps);
+});
+
+it.each([
+  ['1..........11', '4..........44', ['1 0-12']],
+  ['1..........11', '4..........55', ['1 0-1', '1 11-12']],
+  ['11..22', '44..55', ['1 0-4', '2 4-5']],
+  ['110011', '44..44', ['1 0-2', '0 2-4', '1 4-5']],
+  ['0..........00', '.............', ['0 0-1', '0 11-12']],
+])('reads leaders %s with ballots %s as %j', (leader, ballot, reigns) => {
+  const { rows } = recorded({ 'c-1/leader': leader, 'c-1/ballot': ballot });
+  expect(reignsIn(rows, 'c-1').map((one) => `${one.value.leader} ${seconds(one)}`)).toEqual(reigns);
+});
+
+it("begins a young cluster's axis when it first worked, and keeps an old one's unknown time", () => {
+  const recording = recorded({ a: '........111' });
+  expect([2000, -86_400_000].map((createdAt) => seconds(sinceBirth(recording, createdAt, 'a')))).toEqual([
+    '8-10',
+    '0-10',
+  ]);
+});

@@ -1,0 +1,68 @@
+/** The name, unit and limit under which each metric is charted. */
+import {
+  FULL_DISK_RATIO,
+  FULL_MEMORY_RATIO,
+  BUSY_CPU_RATIO,
+  NOTICED_COMMIT_MS,
+  SLOW_SYNC_MS,
+} from '../../cluster-node/contract/conditions.ts';
+import { formatBytes, formatPercent } from '../../cluster-node/contract/wording.ts';
+import { formatCompact, formatCount, formatMs } from '../words/format.ts';
+import type { ChartSpec } from './use-chart.ts';
+
+type Look = Omit<ChartSpec, 'lines'>;
+
+/** One error in ten seconds must not be shown as 0. */
+const formatRate = (value: number) => (value < 10 ? String(Number(value.toFixed(2))) : formatCompact(value));
+
+export const units = {
+  count: { format: formatCompact, steps: 'whole' },
+  rate: { unit: 'per second', format: formatRate },
+  bytes: { unit: 'bytes', saysUnit: true, format: formatBytes, steps: 'binary' },
+  traffic: { unit: 'bytes per second', format: formatBytes, steps: 'binary' },
+  time: { unit: 'ms', format: formatMs },
+  p99: { unit: 'ms, p99', format: formatMs },
+  share: { unit: 'ratio', saysUnit: true, format: formatPercent },
+} as const;
+const { count, rate, bytes, traffic, time, p99, share } = units;
+
+const full = (value: number, word: string) => ({
+  ...share,
+  max: 1,
+  limit: { value, text: `${word} from ${formatPercent(value)}` },
+});
+const slots = { ...count, unit: 'slots', format: formatCount, isCounter: true };
+
+export const metricLooks = {
+  callsPerSecond: { ...rate, title: 'Requests' },
+  failedCallsPerSecond: { ...rate, title: 'Failed requests' },
+  refusedHandshakesPerSecond: { ...rate, title: 'Refused connections' },
+  callP99Ms: { ...p99, title: 'Request latency' },
+  clientReceiveBytesPerSecond: { ...traffic, title: 'Received' },
+  clientSendBytesPerSecond: { ...traffic, title: 'Sent' },
+  connections: { ...count, title: 'Connections', unit: 'open' },
+  watchers: { ...count, title: 'Watchers', unit: 'open' },
+  pendingRequests: { ...count, title: 'Waiting requests', unit: 'count', saysUnit: true },
+  writesPerSecond: { ...rate, title: 'Writes' },
+  commitP99Ms: {
+    ...p99,
+    title: 'Commit latency',
+    limit: { value: NOTICED_COMMIT_MS, text: `clients notice ${NOTICED_COMMIT_MS} ms` },
+  },
+  decidedUpTo: { ...slots, title: 'Log progress' },
+  appliedUpTo: { ...slots, title: 'Applied log' },
+  slowestPeerMs: { ...time, title: 'Round trip to the slowest peer' },
+  fsyncP99Ms: {
+    ...p99,
+    title: 'Disk sync',
+    limit: { value: SLOW_SYNC_MS, text: `slow from a median of ${SLOW_SYNC_MS} ms` },
+  },
+  dataBytes: { ...bytes, title: 'Data folder' },
+  residentBytes: { ...bytes, title: 'Memory of the node' },
+  eventLoopLagMs: { ...p99, title: 'Pauses of the node' },
+  cpuRatio: { ...full(BUSY_CPU_RATIO, 'busy'), title: 'Host CPU' },
+  memoryUsedRatio: { ...full(FULL_MEMORY_RATIO, 'short'), title: 'Memory' },
+  diskUsedRatio: { ...full(FULL_DISK_RATIO, 'warning'), title: 'Disk used' },
+  ioPressureRatio: { ...share, title: 'Time spent waiting for disks' },
+} satisfies Record<string, Look>;
+export type ChartedMetric = keyof typeof metricLooks;

@@ -1,0 +1,57 @@
+/** A chart's description, joined with the panel's recording. */
+import { useContext, useMemo } from 'react';
+import type { Recording } from '../live/recording.ts';
+import type { Row } from '../live/rows.ts';
+import { useStore } from '../state/store.ts';
+import { type AxisRules, type Range, rangeOf, type Spike } from './axes.ts';
+import { EarlierContext, useShownRecording } from './chart-context.ts';
+import type { ChartLine } from './chart-line.ts';
+import { peaksOf } from './curves.ts';
+import { groupOf, singledOut } from './highlight.ts';
+import type { Span } from './spans.tsx';
+
+export interface ChartSpec extends AxisRules {
+  readonly title: string;
+  /** Unit of the recorded values. */
+  readonly unit: string;
+  /** Follows the unit in the title. */
+  readonly remark?: string;
+  readonly lines: readonly ChartLine[];
+  readonly format: (value: number) => string;
+  /** `format` includes the unit: "61 %". */
+  readonly saysUnit?: boolean;
+  /** Computes the drawn rows from the recorded ones. */
+  readonly derive?: (rows: readonly Row[]) => readonly Row[];
+  /** Names what the curves are too coarse to show. */
+  readonly annotate?: (recording: Recording, lines: readonly ChartLine[]) => Span[];
+}
+
+/** `lines`: only those that are shown. */
+export interface Chart extends ChartSpec, Range {
+  readonly recording: Recording;
+  /** What the curves show. It differs from `recording` in a long period. */
+  readonly drawn: Recording;
+  readonly earlier: Recording | null;
+  readonly spike: Spike | null;
+}
+
+export function useChart(spec: ChartSpec): Chart {
+  const [recorded, compared, chosen] = [useShownRecording(), useContext(EarlierContext), useStore(singledOut)];
+  return useMemo(() => {
+    const derived = (one: Recording) => (spec.derive ? { ...one, rows: spec.derive(one.rows) } : one);
+    // An earlier count would lie far below the axis.
+    const [recording, earlier] = [derived(recorded), compared && !spec.isCounter ? derived(compared) : null];
+    const alone = spec.lines.filter((line) => groupOf(line) === chosen);
+    const lines = alone.length > 0 ? alone : spec.lines;
+    const rows = earlier === null ? recording.rows : [...recording.rows, ...earlier.rows];
+    const drawnOf = (one: Recording) => (spec.derive || spec.isCounter ? one : peaksOf(one, spec.lines));
+    return {
+      ...spec,
+      lines,
+      recording,
+      drawn: drawnOf(recording),
+      earlier: earlier && drawnOf(earlier),
+      ...rangeOf(rows, lines, spec),
+    };
+  }, [spec, recorded, compared, chosen]);
+}

@@ -1,0 +1,77 @@
+/** What happened in a period: title, effect in figures, timeline, cause and what to do. */
+import type { Explanation, Report } from '../../../electron/contract/causes.ts';
+import type { Failure } from '../../../electron/contract/model.ts';
+import { markdownOf, reportIn } from '../../../electron/contract/post-mortem.ts';
+import { Busy } from '../../ui/busy.tsx';
+import { Card } from '../../ui/card.tsx';
+import { cn } from '../../ui/class-names.ts';
+import { CopyButton } from '../../ui/copy-button.tsx';
+import { FailureNote } from '../../ui/failure-note.tsx';
+import { KeyFigure, KeyFigureRow } from '../../ui/key-figure.tsx';
+import { formatClock, formatDay } from '../../words/format.ts';
+import { holdMoment } from './address.ts';
+import { CauseCard } from './cause-card.tsx';
+
+/** `timeZone`: that of the times in the explanation's sentences. */
+export function PostMortem(props: {
+  explanation: Explanation | null;
+  failure: Failure | null;
+  cluster: string;
+  timeZone: string;
+  isOfBundle?: boolean;
+}) {
+  const { explanation, failure, isOfBundle = false } = props;
+  if (failure !== null) return <FailureNote failure={failure} />;
+  if (explanation === null) return <Busy className="surface h-80 justify-center">Reading the nodes' records…</Busy>;
+  const { title, figures, timeline } = reportIn(explanation);
+  return (
+    <>
+      <div className="flex items-center justify-between gap-3">
+        <h2 className="text-xl font-semibold [overflow-wrap:anywhere]" data-testid="incident-title">
+          {title}
+        </h2>
+        <CopyButton label="Copy as Markdown" text={`${markdownOf(explanation, props).join('\n')}\n`} showsLabel />
+      </div>
+      {figures.length > 0 && (
+        <KeyFigureRow label="Effect" isCurrent>
+          {figures.map(({ label, value, note }) => (
+            <KeyFigure key={label} term={label} note={note}>
+              {value}
+            </KeyFigure>
+          ))}
+        </KeyFigureRow>
+      )}
+      <div className={cn('grid gap-2.5', timeline.length > 0 && 'grid-cols-[minmax(0,3fr)_minmax(0,2fr)]')}>
+        <Timeline lines={timeline} />
+        <CauseCard explanation={explanation} isOfBundle={isOfBundle} />
+      </div>
+    </>
+  );
+}
+
+const dots = { cause: 'bg-fault', effect: 'bg-bad', event: 'bg-edge', recovery: 'bg-ok' };
+
+/** A click on a line selects its moment in the charts. */
+function Timeline({ lines }: { lines: Report['timeline'] }) {
+  if (lines[0] === undefined) return null;
+  const days = new Set(lines.map(({ atUnixMs }) => formatDay(atUnixMs)));
+  return (
+    <Card title="Timeline" aside={[...days].join(' to ')} testId="timeline">
+      <ol className="-mx-1.5">
+        {lines.map(({ atUnixMs, kind, text }) => (
+          <li key={`${atUnixMs} ${text}`}>
+            <button
+              type="button"
+              className="flex w-full gap-2 rounded px-1.5 py-px text-left hover:bg-raise"
+              onClick={() => holdMoment(atUnixMs)}
+            >
+              <span className="text-dim tabular-nums">{formatClock(atUnixMs)}</span>
+              <span className={cn('mt-1.5 size-2 shrink-0 rounded-full', dots[kind])} />
+              <span className={cn('[overflow-wrap:anywhere]', kind === 'event' && 'text-dim')}>{text}</span>
+            </button>
+          </li>
+        ))}
+      </ol>
+    </Card>
+  );
+}
