@@ -1,11 +1,14 @@
 /** Holds what really happens on the hosts to what operators have accepted. It believes nothing that a console says. */
 import { readFileSync } from 'node:fs';
 import { hasServed, parseGenerationId, supersedes } from '../../../cluster-node/contract/generation.ts';
+import type { ClusterView } from '../../../electron/contract/model.ts';
+import { type Holding, holdingsOf } from './holdings.ts';
 import { type Tls, tlsErrorOf } from './node/certificates.ts';
 import type { AcknowledgedWrite, LockHold } from './node/clients.ts';
 import type { NodeProcess } from './node/process.ts';
 import type { Loss, Preview } from './order.ts';
 import { inSeconds } from './story.ts';
+import { BEGIN_UNIX_MS } from './virtual/timers.ts';
 import type { World } from './world.ts';
 
 /** No console can know at once that a host is back. */
@@ -20,6 +23,9 @@ const SERVED_WITHIN_MS = 20_000;
 
 interface AcceptedLoss extends Loss {
   readonly shownAtMs: number;
+  /** What reachable hosts held at the preview. None of it may be lost. */
+  readonly held: readonly Holding[];
+  /** When its command ended. */
   untilMs: number;
 }
 
@@ -30,6 +36,8 @@ export class Checks {
   readonly #losses: AcceptedLoss[] = [];
   /** When each generation was first seen to have served. */
   readonly #servedAtMs = new Map<string, { generation: number; atMs: number }>();
+  /** The ids of the generations of which a node has run. */
+  readonly #started = new Set<string>();
   #outagesAccepted = 0;
   /** Since then, nothing has kept clients from writing. */
   #ableSinceMs = 0;
@@ -42,10 +50,40 @@ export class Checks {
     this.#world = world;
   }
 
+  /** Reads the hosts before a recovery's preview does. The returned function holds that preview to them, and gives what must be kept. */
+  async beforeSalvage({
+    generationNumber: generation = 1,
+    nodes,
+  }: ClusterView): Promise<(preview: Preview) => Holding[]> {
+    const { scheduler, story, clients } = this.#world;
+    const fromMs = scheduler.nowMs;
+    const holdings = await holdingsOf(this.#world, { generation, nodeIds: nodes.map(({ nodeId }) => nodeId) });
+    const isAlone = this.#outagesAccepted === 0;
+    return ({ loss, refusals = [] }) => {
+      const isSteady = isAlone && this.#outagesAccepted === 0 && this.#world.isUnchangedSince(fromMs - 1000);
+      if (typeof loss !== 'object' || loss.kept === undefined || refusals.length > 0 || !isSteady) return [];
+      story.count("checks of a recovery's preview");
+      const held = holdings.filter((one) =>
+        clients.acknowledged.some(({ generationId, key }) => generationId === one.generationId && one.keys.has(key)),
+      );
+      const keptUpTo = loss.kept.generation < generation ? 0 : loss.kept.keptUpTo;
+      const more = held.find(({ chosenUpTo }) => chosenUpTo > keptUpTo);
+      if (more)
+        story.fail(
+          'acknowledged writes are kept',
+          `the preview keeps ${keptUpTo} slots, and ${more.host} has ${more.chosenUpTo}`,
+        );
+      return held;
+    };
+  }
+
   /** The operator says yes. Returns a function to call when the command has ended. */
-  accept({ outage, loss }: Preview, { shownAtMs, clusterId }: { shownAtMs: number; clusterId: string | undefined }) {
+  accept(
+    { outage, loss }: Preview,
+    { clusterId, ...shown }: Pick<AcceptedLoss, 'shownAtMs' | 'held'> & { clusterId: string | undefined },
+  ) {
     const { scheduler } = this.#world;
-    const accepted = typeof loss === 'object' ? { ...loss, shownAtMs, untilMs: Number.POSITIVE_INFINITY } : null;
+    const accepted = typeof loss === 'object' ? { ...loss, ...shown, untilMs: Number.POSITIVE_INFINITY } : null;
     if (accepted !== null) this.#losses.push(accepted);
     if (loss === 'cluster' && clusterId !== undefined) this.#destroyed.add(clusterId);
     const count = Number(outage === true);
@@ -53,7 +91,7 @@ export class Checks {
     return () =>
       scheduler.after(AFTERMATH_MS, () => {
         this.#outagesAccepted -= count;
-        if (accepted !== null && !accepted.needsLostMajority) accepted.untilMs = scheduler.nowMs;
+        if (accepted !== null) accepted.untilMs = scheduler.nowMs;
       });
   }
 
@@ -114,12 +152,17 @@ export class Checks {
       story.fail('no outage without consent', "a quorum refuses the clients' new files");
   }
 
-  /** A node that has the last acknowledged write must have all earlier ones. */
   checkWrites(): void {
-    const { clients, nodes, story } = this.#world;
-    const last = clients.acknowledged.at(-1);
-    const witness = nodes.running().find((process) => last !== undefined && process.valueOf(last.key) !== null);
-    if (last === undefined || witness === undefined) return;
+    for (const process of this.#world.nodes.running()) this.#checkReplica(process);
+  }
+
+  /** A node must have all writes that were acknowledged before the last one that it has of its own generation. */
+  #checkReplica(witness: NodeProcess): void {
+    const { clients, story } = this.#world;
+    const last = clients.acknowledged.findLast(
+      ({ generationId, key }) => generationId === witness.node.generationId && witness.valueOf(key) !== null,
+    );
+    if (last === undefined) return;
     const missing = clients
       .missingAt(witness)
       .filter(({ atMs, generation }) => atMs < last.calledAtMs && generation <= witness.generation);
@@ -128,7 +171,7 @@ export class Checks {
     if (missing.length > lost.length) story.count('checks with an accepted loss');
     const [first] = lost;
     if (first === undefined) return;
-    const detail = `generation ${witness.generation} lacks ${lost.length} writes; the first was acknowledged at ${inSeconds(first.atMs)} in generation ${first.generation}`;
+    const detail = `${witness.node.self.name} in generation ${witness.generation} lacks ${lost.length} writes; the first was acknowledged at ${inSeconds(first.atMs)} in generation ${first.generation}`;
     story.fail('acknowledged writes are kept', detail);
   }
 
@@ -159,6 +202,7 @@ export class Checks {
   /** A process that has just ended may have been the only one to know. */
   #noteServed(): void {
     const { nodes, scheduler } = this.#world;
+    for (const { node } of nodes.running()) this.#started.add(node.generationId);
     for (const { node, parts, generation } of [...this.#seen.running, ...nodes.running()])
       if (!this.#servedAtMs.has(node.generationId) && hasServed(parts.loop.status().decidedUpTo, node.config.seed))
         this.#servedAtMs.set(node.generationId, { generation, atMs: scheduler.nowMs });
@@ -177,9 +221,21 @@ export class Checks {
         write.generation > afterGeneration &&
         (write.generation <= upToGeneration || isOfRival) &&
         write.atMs >= sinceMs;
-      const isTaken = generation > upToGeneration && write.atMs < loss.untilMs;
-      return isNamed && isTaken && !(loss.needsLostMajority && this.#wasBack(write, loss));
+      if (!isNamed || generation <= upToGeneration) return false;
+      if (!loss.needsLostMajority) return write.atMs < loss.untilMs;
+      return (
+        this.#hasBegunGeneration(loss) &&
+        !loss.held.some(({ keys }) => keys.has(write.key)) &&
+        !this.#wasBack(write, loss)
+      );
     });
+  }
+
+  /** A recovery that ended without a generation of its own excuses nothing. */
+  #hasBegunGeneration({ shownAtMs, untilMs }: AcceptedLoss): boolean {
+    return [...this.#started]
+      .map((id) => parseGenerationId(id).startedAtUnixMs - BEGIN_UNIX_MS)
+      .some((atMs) => atMs >= Math.floor(shownAtMs) && atMs <= untilMs);
   }
 
   /** The lost majority served again, within the consoles' reach, well before the recovered data did. */

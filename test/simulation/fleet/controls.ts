@@ -14,7 +14,9 @@ import { checkStop, type Stopping, stopVoter } from '../../../electron/engine/ch
 import { WorkWatch } from '../../../electron/engine/changes/work-watch.ts';
 import { emptiedMembers } from '../../../electron/engine/provision/plan/emptied-hosts.ts';
 import { accountOf } from '../../../electron/engine/provision/recovery/account.ts';
+import { findNode } from '../../../electron/engine/provision/recovery/find-disks.ts';
 import { refuseReturned } from '../../../electron/engine/provision/recovery/majority-lost.ts';
+import { findRemains } from '../../../electron/engine/provision/recovery/remains.ts';
 import { orderRefusals } from '../../../electron/engine/provision/recovery/unfinished.ts';
 import { fenceData } from '../../../electron/engine/provision/reseed/fence.ts';
 import { judgeCommand, orderedGeneration } from '../../../electron/engine/provision/restoring/consent.ts';
@@ -77,6 +79,10 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
   ],
   lossDatedTooLate: () => [
     swap(accountOf, (real) => (facts) => ({ ...real(facts), knownUntilUnixMs: facts.status.nowUnixMs })),
+  ],
+  disksOverlooked: () => [
+    swap(findNode, (real) => async (parts, member, search) => ({ ...(await real(parts, member, search)), disks: [] })),
+    swap(findRemains, (real) => (parts, cluster, look) => real(parts, cluster, { ...look, isStopped: true })),
   ],
   progressIgnored: () => [swapProperty(WorkWatch.prototype, 'hasProgressed', () => false)],
   leasesOutliveRestore: () => [swapProperty(ClientPort.prototype, 'takenBackTo', 0)],

@@ -59,6 +59,7 @@ async function previewRestore(
 export function recover(without: readonly string[] = []): Order {
   return {
     title: without.length === 0 ? 'recover' : `recover without ${without.join(', ')}`,
+    salvages: true,
     preview: atCluster(async ({ calls, cluster, clusterId }) => {
       const wish = { clusterId, without: [...without] };
       const { refusals, remedies, consent, nodes, account, losesAll } = await calls.recoveries.preview(wish);
@@ -70,7 +71,7 @@ export function recover(without: readonly string[] = []): Order {
         refusals,
         remedies,
         outage: true,
-        loss: account === null ? undefined : { ...loss, knownNodes: nodes.map(({ name }) => name) },
+        loss: account === null ? undefined : { ...loss, kept: consent, knownNodes: nodes.map(({ name }) => name) },
         run: () => calls.recoveries.run({ ...wish, survivors, consent, acceptLoss: losesAll, ...confirmed }),
       };
     }),

@@ -62,8 +62,8 @@ export class Day {
       if (!this.#checks.hasTwoClusters) await this.#round();
     this.#world.calmDown();
     await this.#mend();
-    if (this.#checks.hasTwoClusters) return this.#world.story.count('days that end with two clusters');
     this.#checks.checkWrites();
+    if (this.#checks.hasTwoClusters) return this.#world.story.count('days that end with two clusters');
     this.#checks.checkLock();
     if (this.#operators.length === 1 && (await this.#first.look()).found === null) await this.#beginAgain();
     if (!this.#habits.endsWithIncident) return;

@@ -128,7 +128,9 @@ export class Operator {
     story.tell(`${this.name}: ${order.title}`);
     if (order.offered !== undefined) story.count(`orders of ${order.offered}`);
     const seat = await console.use(seatAt);
+    const judge = order.salvages && seat.found ? await this.#checks.beforeSalvage(seat.found) : null;
     const preview = await console.use(() => order.preview(seat));
+    const held = judge?.(preview) ?? [];
     const shownAtMs = scheduler.nowMs;
     if (preview.refusals?.length)
       return { state: 'refused', text: preview.refusals.join(' '), remedies: preview.remedies };
@@ -138,7 +140,7 @@ export class Operator {
       story.tell(`${this.name}:   yes${preview.outage ? ', to an outage' : ''}`);
     const { promise: ended, resolve } = Promise.withResolvers<void>();
     const underWay = { mishaps, steps: [], scripts: 0, ended };
-    const end = this.#checks.accept(preview, { shownAtMs, clusterId: seat.found?.clusterId });
+    const end = this.#checks.accept(preview, { shownAtMs, held, clusterId: seat.found?.clusterId });
     this.#underWay.add(underWay);
     try {
       const started = await console.use(preview.run);

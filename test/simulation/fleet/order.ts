@@ -30,6 +30,8 @@ export interface Loss {
    * no write from after the command's end.
    */
   readonly needsLostMajority?: true;
+  /** What a recovery's preview promises to keep. */
+  readonly kept?: { readonly generation: number; readonly keptUpTo: number } | undefined;
   /** Names of the nodes that the console knows. It cannot see that others serve. */
   readonly knownNodes?: readonly string[];
 }
@@ -56,6 +58,8 @@ export interface Order {
   readonly stops?: string | undefined;
   /** On a healthy cluster of three voters or more, writes pause for less than a second. */
   readonly keepsWriting?: boolean;
+  /** It may lose only what no reachable host holds. */
+  readonly salvages?: true;
   /** Clients are to use new files after its success. */
   readonly renewsClients?: true;
   /** Whatever happens between its repetitions, at most one new generation serves. */

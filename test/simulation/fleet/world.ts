@@ -187,6 +187,11 @@ export class World {
     return last === undefined || (last.atMs <= fromMs && last.hostsAway === 0);
   }
 
+  /** Nothing has befallen a host or a script since then. Hosts may be away all the time. */
+  isUnchangedSince(fromMs: number): boolean {
+    return (this.#disturbances.at(-1)?.atMs ?? 0) < fromMs && this.#slowUntilMs < fromMs;
+  }
+
   /** Whether a client's write is acknowledged soon. */
   async isServing(): Promise<boolean> {
     const sinceMs = this.scheduler.nowMs;
