@@ -4,10 +4,10 @@
  */
 import type { ClusterPlan } from '../../contract/clusters.ts';
 import type { HostAddress } from '../../contract/model.ts';
-import { runsOf } from '../changes/admission.ts';
+import { refusedBy, runsOf } from '../changes/admission.ts';
 import type { Change, Plan } from '../changes/change.ts';
 import { unfinishedChange } from '../changes/conflicts.ts';
-import type { Advice } from '../status/advice.ts';
+import { type Advice, objections } from '../status/advice.ts';
 import { orderBeforeApply, unfinishedReseed } from '../status/unfinished-order.ts';
 import { counted } from '../status/wording.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../store/records.ts';
@@ -25,6 +25,7 @@ import type { PlanRecord } from './plan/plan-record.ts';
 import { whyBehind } from './record/shared-record.ts';
 import { refuseEmptied } from './rollout/emptied.ts';
 import { checkHosts, hostsLeft, namesOf, reportHostsAway } from './rollout/hosts-away.ts';
+import { observeQuota } from './rollout/low-quota.ts';
 import * as phase from './rollout/phases.ts';
 import { findPlan, planStoredCluster, refusedPlan, withVersions } from './rollout/planning.ts';
 import { type ClusterStep, type ClusterWork, type ProvisioningParts, rolloutOf, rowsOn } from './rollout/rollout.ts';
@@ -95,6 +96,7 @@ export function planApply(options: ApplyOptions, facts: ApplyFacts): Plan<Provis
       phase.readRecord,
       { ...checkHosts(follows ? 'majority' : facts.isNew ? 'allToBegin' : 'allWhileServing'), rows: hostRows },
       refuseEmptied(before),
+      ...(facts.isNew || wanted.settings?.quotaBytes === undefined ? [] : [refuseLowQuota]),
       ...(agreed === null ? [] : [phase.refuseStalePlan(agreed)]),
       ...(follows ? [phase.leaveStopped] : []),
       phase.countChanges,
@@ -143,6 +145,15 @@ const endWithoutSomeHosts: readonly ClusterStep[] = [
   { ...phase.noteServing, applies: (work) => rolloutOf(work).away.length > 0 },
   reportHostsAway(hostsLeft),
 ];
+
+const refuseLowQuota: ClusterStep = {
+  title: 'Refuse a quota below the data',
+  risk: 'none',
+  async run({ parts, cluster, run }) {
+    const refusals = await observeQuota(parts, cluster, run.signal);
+    if (refusals.length > 0) throw refusedBy(objections(refusals, []));
+  },
+};
 
 const markProvisioning: ClusterStep = {
   title: 'Mark the cluster as being provisioned',

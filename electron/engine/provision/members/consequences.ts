@@ -232,7 +232,13 @@ function optionsOf(input: Situation): string[] {
   const goTo = `The data of the new node go to ${sayFolder(change.dataFolder)}`;
   if (begun !== null && begun.dataFolder !== change.dataFolder)
     return [`${goTo}; the last attempt named ${sayFolder(begun.dataFolder)}.`];
-  if (!isInPlace(change, member)) return [];
+  if (!isInPlace(change, member)) {
+    const chosen = input.status.members.find(({ dataFolder }) => dataFolder);
+    if (change.dataFolder !== null || !chosen?.dataFolder) return [];
+    return [
+      `${goTo}, which may be on the system disk; ${chosen.name} has its data in ${chosen.dataFolder}. Name a folder to use a data disk.`,
+    ];
+  }
   if (member.dataFolder !== change.dataFolder)
     return [`${goTo}; those of ${member.name} were in ${sayFolder(member.dataFolder)}.`];
   return change.dataFolder === null ? [] : [`${goTo}, where those of ${member.name} were.`];

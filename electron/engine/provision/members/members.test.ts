@@ -266,6 +266,15 @@ describe('the preview', () => {
     expect([warnings(null), warnings('/srv')]).toEqual([[], [expect.stringContaining('were in /srv')]]);
   });
 
+  it("warns if a node on another host leaves the cluster's data disk", () => {
+    const observed = observedExample({ voters: 3 });
+    const status = clusterStatusOf({
+      ...observed,
+      members: observed.members.map((one) => ({ ...one, dataFolder: '/srv' })),
+    });
+    expect(previewOf(replace(3, 9), undefined, { status }).warnings.join()).toContain('has its data in /srv');
+  });
+
   it('judges the racks as they will be, unless further changes follow', () => {
     const observed = observedExample({ voters: 3 });
     const hosts = new Map(

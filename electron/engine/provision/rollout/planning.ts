@@ -40,6 +40,7 @@ import {
   planRecordSchema,
 } from '../plan/plan-record.ts';
 import { allHosts } from './all-hosts.ts';
+import { observeQuota } from './low-quota.ts';
 import { plannedCas, unsignable } from './planned-cas.ts';
 import { hasStoppedWriting, isMajority } from './some-hosts.ts';
 
@@ -115,6 +116,7 @@ export async function planStoredCluster(
     cluster,
     wishes.flatMap(({ keys, member }) => (keys === null ? member : [])),
   );
+  refusals.push(...(await observeQuota(parts, cluster)));
   return refusals.length > 0 ? refusedPlan(judged, refusals) : planOnHosts(parts, judged, { draft: null, wishes });
 }
 
