@@ -24,6 +24,8 @@ const LEAST_RATIO = 1 / 16;
 const ENOUGH_RATIO = 0.93;
 /** What the host can spare changes every second. Far below the quota, a change of less than this share is not reported. */
 const STEADY_RATIO = 0.15;
+/** Keys that take less of the heap than this say too little about the size at which it will be full. */
+const TELLING_RATIO = 0.01;
 const READ_LIMITS_MS = 1000;
 
 export interface MemoryLimits extends HostMemory {
@@ -55,19 +57,16 @@ export class MemoryWatch {
   }
 
   /** Call this often; `nowMs` is monotonic. */
-  look(held: Pick<Held, 'keys' | 'versions' | 'heapBytes' | 'totalBytes'> & Partial<Held>, nowMs: number): void {
+  look(held: Pick<Held, 'keys' | 'versions' | 'heapBytes' | 'totalBytes'>, nowMs: number): void {
     this.#unused?.look(held.totalBytes, nowMs);
     const { heapBytes, machineBytes, takenBytes } = this.#limitsAt(nowMs);
     const { quotaBytes: chosen = Number.POSITIVE_INFINITY, onChange } = this.#options;
     const ofHost = Math.max(STORE_RATIO * (machineBytes - takenBytes - OWN_BYTES), LEAST_RATIO * machineBytes);
     const ofHeap = held.heapBytes === 0 ? ofHost : (held.totalBytes / held.heapBytes) * STORE_RATIO * heapBytes;
     const quota = Math.min(chosen, ofHost, ofHeap);
-    // Each new slab would make a small store's quota jump.
-    const ofUsed = held.heapBytes === 0 ? ofHost : ofHeap * (1 - (held.unusedBytes ?? 0) / held.totalBytes);
-    const estimate = Math.min(quota, ofUsed);
-    if (quota === chosen || held.totalBytes >= estimate / 2) this.quotaBytes = Math.floor(quota);
-    else if (Math.abs((this.quotaBytes ?? 0) - estimate) > STEADY_RATIO * estimate)
-      this.quotaBytes = Math.floor(estimate);
+    const estimate = held.heapBytes < TELLING_RATIO * heapBytes ? Math.min(chosen, ofHost) : quota;
+    const isMoved = Math.abs((this.quotaBytes ?? 0) - estimate) > STEADY_RATIO * estimate;
+    if (isMoved || estimate === chosen || held.totalBytes >= estimate / 2) this.quotaBytes = Math.floor(estimate);
     const isShort = held.totalBytes > quota * (this.isShort ? ENOUGH_RATIO : 1);
     if (isShort === this.isShort && (!isShort || nowMs - this.#toldAtMs < READ_LIMITS_MS)) return;
     this.#toldAtMs = nowMs;
