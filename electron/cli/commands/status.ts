@@ -230,10 +230,11 @@ function describeCluster(cluster: ClusterView): Lines {
     clientEndpointOf(node),
     conditionOf(node),
     node.sample === null ? null : formatBallot(node.sample.promised),
-    node.position?.slot ?? node.sample?.decidedUpTo ?? null,
-    node.sample &&
-      (node.position?.slot ?? node.sample.decidedUpTo) - (node.sample.decidedUpTo - node.sample.appliedUpTo),
-    node.position?.lagSlots ?? node.behindSlots,
+    // A later sample must not put a follower ahead of its leader.
+    ...[node.sample?.decidedUpTo, node.sample?.appliedUpTo].map((slot) =>
+      slot === undefined ? null : Math.min(slot, node.position?.slot ?? slot),
+    ),
+    node.behindSlots,
     reachedBy(cluster, node.memberSlot),
     ...keys.map((key) => labelOf(node, key) ?? null),
   ]);

@@ -1,6 +1,6 @@
 /** The commands that an operation ran on hosts, for the audit log. Standard input is never recorded. */
 import * as z from 'zod';
-import { SshError } from '../ssh/basics/ssh-error.ts';
+import { failureOf } from '../failures/failure.ts';
 
 export const loggedCommandSchema = z.object({
   host: z.string(),
@@ -32,7 +32,7 @@ export class CommandLog {
       exitCode = exitCodeIn(result);
       return result;
     } catch (error) {
-      exitCode = error instanceof SshError ? error.exitCode : null;
+      exitCode = failureOf(error).exitCode;
       throw error;
     } finally {
       this.commands.push({ host, command, exitCode, startedAtUnixMs, tookMs: this.#clock() - startedAtUnixMs });

@@ -19,6 +19,8 @@ const DAY_MS = 24 * 3_600_000;
 const SETTLE_MS = 3000;
 /** A longer time between two samples of a host is a gap. */
 const GAP_MS = 5000;
+/** While samples stay late or lack a node, the gap is filled this often. */
+const LASTING_GAP_MS = 30_000;
 const TIDY_MS = 60_000;
 /** If a record is still unreadable this long after its host connected, it is not retried until the next connection. */
 const RETRY_MS = 5 * TIDY_MS;
@@ -62,10 +64,12 @@ export class GapFiller {
   #onSample({ hostId, atUnixMs, sample }: ReceivedSample): void {
     const { store, clock } = this.#parts;
     const watched = this.#watched.get(hostId);
-    if (watched !== undefined && clock() - watched.toUnixMs < GAP_MS) {
-      // A node that is too busy to answer still writes its record.
-      const isWhole = sample.nodes.every(({ service, node }) => node !== null || service.state !== 'running');
-      if (isWhole && clock() - atUnixMs <= RECENT_MS) watched.toUnixMs = clock();
+    // A node that is too busy to answer still writes its record.
+    const isWhole =
+      clock() - atUnixMs <= RECENT_MS &&
+      sample.nodes.every(({ service, node }) => node !== null || service.state !== 'running');
+    if (watched !== undefined && clock() - watched.toUnixMs < (isWhole ? GAP_MS : LASTING_GAP_MS)) {
+      if (isWhole) watched.toUnixMs = clock();
     } else if (!this.#isStopped) {
       for (const { clusterId } of store.listMembersOnHost(hostId)) {
         if (watched !== undefined) this.#noteWatched(clusterId);

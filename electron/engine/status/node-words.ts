@@ -37,7 +37,7 @@ function margin(status: ClusterStatus): string {
       ? 'This console does not see its only node work.'
       : `This console sees ${working.length} ${nodes} working, ${need}.`;
   if (voters.length === 1)
-    return working.length === 0 ? 'Its only node does not work.' : 'Its only node works; tolerates 0.';
+    return working.length === 0 ? 'Its only node does not work.' : 'Its only node works, and must not fail.';
   if (working.length === 0) return `None of the ${voters.length} nodes works, ${need}.`;
   const verb = working.length === 1 ? 'works' : 'work';
   const voting = members.filter((member) => member.standing === 'voter' && votes(member));

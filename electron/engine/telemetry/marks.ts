@@ -97,7 +97,7 @@ export class Marks {
       if (bootedAt > before.startedAtUnixMs) add(`${store.getHost(hostId)?.name} booted`, bootedAt, 5000);
       if (version !== before.version)
         add(`${isBack ? 'Downgrade' : 'Upgrade'} to ${version}`, startedAtUnixMs, SAME_CHANGE_MS);
-      if (generation > before.generation && this.#running.size === 0)
+      if (generation > before.generation && !marks.some(({ key }) => this.#running.has(key)))
         add(`Restored or recovered (generation ${generation})`, startedAtUnixMs, SAME_CHANGE_MS);
     }
     this.#write(clusterId, { marks, runs: { ...runs, [nodeId]: { version, startedAtUnixMs, generation } } });

@@ -37,7 +37,7 @@ export interface Effect extends Evidence {
 }
 
 export const effectInWords = (facts: IndexedFacts, effect: Effect) =>
-  `${effect.text} ${facts.when(effect)}${effect.again ?? ''}`;
+  `${effect.text} ${facts.when(effect)}${effect.again ? ` (${effect.again})` : ''}`;
 
 /** The worst thing within the period, or within its focus. null: clients noticed nothing. */
 export function effectOf(facts: IndexedFacts, found: readonly Found[]): Effect | null {
@@ -125,7 +125,7 @@ const isWaitedFor = (sample: Sample) => sample.undecidedSlots || sample.pendingR
 function againOf(stop: Period, all: readonly Period[]): string {
   const more = all.filter((one) => one !== stop).length;
   if (more === 0) return '';
-  return ` (and ${more === 1 ? 'once more' : `${more} more times`}, ${duration(total(all, lengthOf))} in all)`;
+  return `and ${more === 1 ? 'once more' : `${more} more times`}, ${duration(total(all, lengthOf))} in all`;
 }
 
 /** A node that is down records nothing of the clients that try to reach it. */

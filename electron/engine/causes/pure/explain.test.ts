@@ -82,13 +82,13 @@ test('the period of an incident is explained by that incident, not by something 
   expect(explain({ ...facts, fromUnixMs: at(0) }, 'UTC').sentence).toMatch(/^Writes stopped for 10 s from 14:02:20/);
 });
 
-test('of several faults, the one that held during the trouble is named, not the longest', () => {
+test('of several faults, the one that held during the trouble is named first, not the longest', () => {
   suffer([1], { commitP99Ms: 800 });
   facts.faults = [
     { faultId: 'f-00000001', title: 'long', fromUnixMs: at(1), toUnixMs: at(21) },
     { faultId: 'f-00000002', title: 'timely', fromUnixMs: at(20), toUnixMs: at(30) },
   ];
-  expect(explain(facts).sentence).toContain('the fault "timely" (and 1 more like it)');
+  expect(explain(facts).sentence).toMatch(/14:02:20: an operator injected the fault "timely"; .* "long" for 20 s/);
 });
 
 test('the evidence of a repeated cause says when it was repeated', () => {

@@ -4,12 +4,13 @@ import type { Explanation, Facts, Finding } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import { asNextStep, remediesOf } from '../../status/advice.ts';
 import type { Named } from './cause.ts';
-import { isConsequence } from './consequences.ts';
+import { isConsequence, provesBite } from './consequences.ts';
 import { type Effect, effectInWords, effectOf } from './effect.ts';
 import { type IndexedFacts, indexFacts, type NodeFacts, wasAway } from './facts.ts';
 import { contains, episodesOf, lengthOf, overlap, periodOf, sharedMs, widened } from './periods.ts';
 import { causes } from './registry.ts';
 import { reportOf } from './report.ts';
+import { paused } from './rules/paused.ts';
 import { unheard } from './rules/unheard.ts';
 import { clauseOf, NEAR_MS, sentenceOf, type Told } from './sentence.ts';
 import { isPartlyUnrecorded, missingRecords, stillToCome, whyEmpty } from './unknowns.ts';
@@ -38,7 +39,7 @@ export function explain(given: Facts, timeZone?: string): Explanation {
   // What nodes that kept running have suffered meanwhile may be a mere consequence.
   const isBystander = ({ nodes }: Named) =>
     suspects.length > 0 && nodes.length > 0 && !nodes.some((node) => suspects.includes(node) || wasAway(node, matter));
-  const { explains, isOfFault } = withFaults(
+  const { explains, faultOf, isIdle } = withFaults(
     distinct,
     matter,
     (one) => isTimely(one) && canExplain(one, effect) && !isBystander(one),
@@ -46,10 +47,12 @@ export function explain(given: Facts, timeZone?: string): Explanation {
   const found = withoutRepeats(facts, distinct, {
     rank: (one) => Number(isTimely(one)) + Number(explains(one)),
     matter,
+    faultOf,
   });
-  const reasons = mainFirst(found.filter(explains), effect);
-  const beside = found.filter((one) => isTimely(one) && !explains(one) && !isBystander(one) && !isOfFault(one));
-  const consequences = found.filter((one) => isOfFault(one) && reasons.some((reason) => isConsequence(one, reason)));
+  const reasons = mainFirst(found.filter(explains), effect, isIdle);
+  const beside = found.filter((one) => isTimely(one) && !explains(one) && !isBystander(one) && !faultOf(one));
+  const guilty = distinct.filter((one) => one.fault && explains(one));
+  const consequences = found.filter((one) => guilty.some((fault) => isConsequence(one, fault)));
   const missing = missingRecords(facts);
   const isOpen = reasons.length === 0 && (effect !== null || missing.length > 0 || facts.samples.length === 0);
   const [troubled] = episodesOf(reasons, Number.POSITIVE_INFINITY);
@@ -66,7 +69,7 @@ export function explain(given: Facts, timeZone?: string): Explanation {
     }),
     effect: effect && { ...periodOf(effect), link: effect.link, text: `${effectInWords(facts, effect)}.` },
     causes: [...reasons, ...found.filter((one) => !explains(one))].map((one) => ({
-      ...findingOf(facts, one, explains(one)),
+      ...findingOf(facts, consequences.includes(one) ? one : creditedTo(faultOf(one), one), explains(one)),
       ...(consequences.includes(one) && { isConsequence: true }),
     })),
     ruledOut,
@@ -86,24 +89,38 @@ export function explain(given: Facts, timeZone?: string): Explanation {
 /** A fault explains what its consequences would. Beside a fault that lasts throughout, a short hindrance explains nothing. */
 function withFaults(all: readonly Named[], matter: Period, couldExplain: (one: Named) => boolean) {
   const faults = all.filter(({ fault }) => fault !== undefined);
-  const isOfFault = (one: Named) => faults.some((fault) => isConsequence(one, fault));
-  const biting = faults.filter((fault) => all.some((one) => isConsequence(one, fault) && couldExplain(one)));
+  const faultOf = (one: Named) => faults.find((fault) => isConsequence(one, fault));
+  const biting = faults.filter((fault) => all.some((one) => provesBite(one, fault) && couldExplain(one)));
+  const hasPlainCause =
+    biting.length > 0 ||
+    all.some((one) => couldExplain(one) && (one.strength?.isDown || one.harm || one.cause === paused));
   const isCovered = biting.some(
     (fault) => beginsWith(fault, matter) && sharedMs(fault, matter) > lengthOf(matter) * COVERED_RATIO,
   );
   const isSlight = (one: Named) => isCovered && !one.strength?.isDown && sharedMs(one, matter) < lengthOf(matter) / 2;
   return {
-    isOfFault,
+    faultOf,
+    /** It is a fault of which the records show no consequence, while they show one of another cause. */
+    isIdle: (one: Named) =>
+      one.fault !== undefined && !biting.some(({ fault }) => fault === one.fault) && hasPlainCause,
     explains: (one: Named) =>
-      biting.some(({ fault }) => fault === one.fault) || (couldExplain(one) && !isOfFault(one) && !isSlight(one)),
+      biting.some(({ fault }) => fault === one.fault) || (couldExplain(one) && !faultOf(one) && !isSlight(one)),
   };
 }
+
+/** Nothing on the host needs repair for what a fault did. */
+const creditedTo = (fault: Named | undefined, one: Named & Told): Named & Told =>
+  fault ? { ...one, remark: 'an injected fault did this', advice: fault.advice } : one;
 
 const beginsWith = (cause: Period, effect: Period) => Math.abs(effect.fromUnixMs - cause.fromUnixMs) < LATE_MS;
 
 /** What began with the effect comes before what had long been there. */
-function mainFirst<One extends Named>(reasons: readonly One[], effect: Effect | null): One[] {
-  const rank = (one: One) => Number(effect !== null && beginsWith(one, effect));
+function mainFirst<One extends Named>(
+  reasons: readonly One[],
+  effect: Effect | null,
+  isIdle: (one: Named) => boolean,
+): One[] {
+  const rank = (one: One) => 2 * Number(effect !== null && beginsWith(one, effect)) - Number(isIdle(one));
   return reasons.toSorted((a, b) => rank(b) - rank(a));
 }
 
@@ -185,9 +202,15 @@ export function withSymptomsFolded(all: readonly Named[]): Named[] {
 function withoutRepeats(
   facts: IndexedFacts,
   all: readonly Named[],
-  { rank, matter }: { rank: (one: Named) => number; matter: Period },
+  {
+    rank,
+    matter,
+    faultOf,
+  }: { rank: (one: Named) => number; matter: Period; faultOf: (one: Named) => Named | undefined },
 ): (Named & Told)[] {
-  const groups = Map.groupBy(all, ({ name, nodes }) => [name, ...nodes.map(({ nodeId }) => nodeId)].join());
+  const groups = Map.groupBy(all, (one) =>
+    [one.name, (one.fault ? one : faultOf(one))?.text, ...one.nodes.map(({ nodeId }) => nodeId)].join(),
+  );
   return [...groups.values()].flatMap((group) => {
     const [first, ...rest] = group.sort(
       (a, b) => rank(b) - rank(a) || sharedMs(b, matter) - sharedMs(a, matter) || lengthOf(b) - lengthOf(a),

@@ -4,6 +4,8 @@ import {
   callOutcomes,
   type HandshakeRefusal,
   handshakeRefusals,
+  isConsole,
+  totalOf,
 } from '../../../../cluster-node/contract/client-calls.ts';
 import { BROKEN_AFTER_MS, type PathState } from '../../../../cluster-node/contract/probes.ts';
 import { pathStateOf } from '../../../../cluster-node/contract/serving.ts';
@@ -42,7 +44,8 @@ export function turnedAway(facts: IndexedFacts, refusal: Refusal): Found[] {
   return episodesOf(refusing, RETRY_MS)
     .filter(({ parts }) => total(parts, countIn) >= LEAST_REFUSALS)
     .flatMap((episode) => {
-      const { who, what } = culpritOf(trafficIn(facts.nodes, episode), (row) => {
+      const traffic = trafficIn(facts.nodes, episode);
+      const { who, what } = culpritOf(traffic, (row) => {
         if (isCall) return row.calls[refusal.call] ?? 0;
         return 'refusedHandshakes' in row ? (row.refusedHandshakes[refusal.handshake] ?? 0) : 0;
       });
@@ -51,24 +54,51 @@ export function turnedAway(facts: IndexedFacts, refusal: Refusal): Found[] {
         count >= COMMON.refusals && total(episode.parts, lengthOf) >= Math.max(COMMON.ms, lengthOf(episode) / 2);
       if (refusal.isCommon && (who === null || !isLasting)) return [];
       const isEveryone = !wereOthersServed(facts, episode);
+      const isHarmless =
+        !isCall &&
+        refusal.handshake === 'aborted' &&
+        !isEveryone &&
+        traffic.clients.every(
+          (client) => spareHandshakes(client, traffic.clients) === (client.refusedHandshakes.aborted ?? 0),
+        );
       const refused = `${who ?? 'clients'} ${who === null ? 'were' : 'was'} refused ${times(count)}`;
       return {
         ...periodOf(episode),
         nodes: [],
-        text: `${refused}${what}`,
-        remark: refusal.why,
-        harm: isEveryone
-          ? { text: 'No client was served', weight: weights.allClients }
-          : { text: `Some ${isCall ? 'requests' : 'connections'} failed`, weight: weights.oneClient },
+        ...(isHarmless
+          ? {
+              text: `${who} broke off its handshake ${times(count)}`,
+              remark: 'this address was also served, and etcdctl drops its spare connections when it exits',
+              briefs: ['handshakes broken off'],
+              advice: joined([advice('This matters only if a client there reports errors of TLS.'), refusal.advice]),
+            }
+          : {
+              text: `${refused}${what}`,
+              remark: refusal.why,
+              harm: isEveryone
+                ? { text: 'No client was served', weight: weights.allClients }
+                : { text: `Some ${isCall ? 'requests' : 'connections'} failed`, weight: weights.oneClient },
+              advice: joined([
+                refusal.advice,
+                advice('The list of clients has their errors.', { kind: 'showClients' }),
+              ]),
+            }),
         evidence: facts.nodes.flatMap((node) => {
           const own = total(during(node.samples, episode), countIn);
           const series = nodeSeries([node], isCall ? 'failedCallsPerSecond' : 'refusedHandshakesPerSecond');
           return own === 0 ? [] : inChart(episode, series, `${node.name} counted "${counted}" ${times(own)}.`);
         }),
-        advice: joined([refusal.advice, advice('The list of clients has their errors.', { kind: 'showClients' })]),
         symptomOf: refusal.symptomOf ?? [],
       };
     });
+}
+
+type Client = ReturnType<typeof trafficIn>['clients'][number];
+
+/** The handshakes that a client broke off while calls from its address came through. */
+export function spareHandshakes({ address, refusedHandshakes }: Client, all: readonly Client[]): number {
+  const isThrough = all.some((one) => one.address === address && !isConsole(one) && totalOf(one.calls) > 0);
+  return isThrough ? (refusedHandshakes.aborted ?? 0) : 0;
 }
 
 function wereOthersServed({ nodes }: IndexedFacts, period: Period): boolean {

@@ -17,6 +17,11 @@ function cutOff(): void {
   suffer([3], { hasQuorum: 0, writes: 0, okCalls: 0, timedOutCalls: 2 });
 }
 
+function freeze(slot: number): void {
+  Object.assign(node(slot).samples[30] ?? {}, { longestPauseMs: 10_000 });
+  suffer(slots, { decidedUpTo: 200, writes: 0 });
+}
+
 const named = (part: 'reasons' | 'consequences' | 'others') =>
   findingsIn(explain(facts))[part].map(({ cause }) => cause);
 
@@ -30,7 +35,7 @@ it('tells a partition in figures, from its first sign to the recovery', () => {
 
     ## Effect
 
-    - Lasted: 10 s
+    - Clients felt it for: 10 s
     - Failed requests: 20 (of 180 that reached a node)
     - Writes a second: 20 (before: 30)
     - Worst commit latency, p99: 4 ms (usually 4 ms)
@@ -42,13 +47,13 @@ it('tells a partition in figures, from its first sign to the recovery', () => {
     - 2026-03-01 14:02:20 The links of node-3 carried no messages.
     - 2026-03-01 14:02:20 Writes through node-3 stopped.
     - 2026-03-01 14:02:30 The fault ended after 10 s.
-    - 2026-03-01 14:02:30 The effect on clients ended after 10 s.
+    - 2026-03-01 14:02:30 The effect on clients ended.
     - 2026-03-01 14:02:31 Every node worked and had caught up.
 
     ## Cause
 
     - Fault injected: an operator injected the fault "a test" for 10 s from 14:02:20
-      - The fault f-00000001 (a test) was active.
+      - The fault has the id f-00000001.
 
     ## What the fault did
 
@@ -60,7 +65,7 @@ it('tells a partition in figures, from its first sign to the recovery', () => {
 
     ## What to do
 
-    - The fault has ended. See whether the cluster is whole again."
+    - The fault has ended. Nothing is left to do if the cluster is healthy."
   `);
 });
 
@@ -91,6 +96,51 @@ it('has in its title what began with the effect, and not a fault that had long b
   const { title, timeline } = reportIn(explain(facts));
   expect(title).toBe('Writes through node-2 stopped: node-2 killed');
   expect(timeline.length).toBeGreaterThanOrEqual(5);
+});
+
+it('names the one of two faults that did something', () => {
+  inject({ kind: 'slowClients', title: 'other', faultId: 'f-00000002', fromUnixMs: at(17), toUnixMs: at(35) });
+  inject({ kind: 'slowDisk' });
+  suffer(slots, { fsyncP50Ms: 300, longestSyncMs: 320, commitP99Ms: 600 });
+  expect(reportIn(explain(facts)).cause).toBe('Injected slow disk');
+});
+
+it('does not put a full disk down to a slow one', () => {
+  inject({ kind: 'slowDisk', fromUnixMs: at(2) });
+  suffer(slots, { isDiskFull: 1, failedWrites: 3 });
+  expect(reportIn(explain(facts)).cause).toBe('Full disk on 3 nodes');
+});
+
+it('blames frozen nodes, and not the slight delay that was injected just before', () => {
+  inject({ kind: 'slowLinks', fromUnixMs: at(12), toUnixMs: at(50) });
+  for (const slot of [2, 3]) freeze(slot);
+  expect(reportIn(explain(facts)).title).toMatch(/^Writes stopped: node-2 and node-3 /);
+  expect(named('consequences')).toEqual([]);
+});
+
+it('takes the pauses of one order as one fault', () => {
+  for (const slot of [2, 3]) {
+    inject({ kind: 'pause', faultId: `f-0000000${slot}`, nodeIds: [node(slot).nodeId] });
+    freeze(slot);
+  }
+  expect([reportIn(explain(facts)).title, named('others')]).toEqual(['Writes stopped: injected pause', []]);
+});
+
+it('advises no repair for what an earlier fault did', () => {
+  facts.fromUnixMs = at(0);
+  inject({ kind: 'slowDisk', fromUnixMs: at(3), toUnixMs: at(9) });
+  for (const sample of node(1).samples.slice(3, 9)) Object.assign(sample, { fsyncP50Ms: 300, longestSyncMs: 320 });
+  end(2, 'killed');
+  expect(explain(facts).causes.find(({ cause }) => cause === 'slowDisk')?.nextStep).toMatch(/^The fault has ended/);
+});
+
+it('does not know how many requests failed while all nodes were dead', () => {
+  for (const slot of slots) end(slot, 'killed');
+  expect(
+    reportIn(explain(facts))
+      .figures.slice(1, 3)
+      .map(({ value }) => value),
+  ).toEqual(['unknown', 'none recorded']);
 });
 
 it('proves a slow disk by its syncs, then by what clients met', () => {

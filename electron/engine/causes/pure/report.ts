@@ -10,6 +10,7 @@ import { trafficIn } from './culprits.ts';
 import { commitMs, type Effect, usualCommitMs } from './effect.ts';
 import type { IndexedFacts, Sample } from './facts.ts';
 import { contains, during, endingAt, episodesOf, lengthOf, widened } from './periods.ts';
+import { spareHandshakes } from './refusals.ts';
 import { NEAR_MS } from './sentence.ts';
 import { highest, total } from './statistics.ts';
 import { type Course, timelineOf } from './timeline.ts';
@@ -18,7 +19,7 @@ import { duration, lasted, namesOf } from './words.ts';
 const TITLE_WORDS = 12;
 const MOST_CHARTS = 3;
 const EDGE_MS = 500;
-const BASELINE_MS = 30_000;
+const BASELINE_MS = 10_000;
 /** These metrics have lanes on every page, and no chart. */
 const LANES = new Set(['believedLeader', 'clientService']);
 
@@ -67,22 +68,23 @@ function titleOf(effect: Effect | null, causes: readonly string[]): string | und
 
 const count = (value: number) => value.toLocaleString('en-US', { maximumFractionDigits: value < 10 ? 1 : 0 });
 
-function figuresOf(facts: IndexedFacts, period: Period): Report['figures'] {
+function figuresOf(facts: IndexedFacts, period: Period & Partial<Pick<Effect, 'again' | 'text'>>): Report['figures'] {
   // A request fails or ends some time after it was sent.
   const wide = widened(period, NEAR_MS);
   const samples = facts.nodes.flatMap((node) => during(node.samples, wide));
   const before = writesPerSecond(facts, endingAt(wide.fromUnixMs, BASELINE_MS));
+  const meanwhile = writesPerSecond(facts, period);
   const [slowestMs, usualMs] = [highest(samples, commitMs), usualCommitMs(facts)];
   return [
     {
-      label: 'Lasted',
+      label: period.again ? 'Longest stop' : period.text ? 'Clients felt it for' : 'Lasted',
       value: `${facts.isCut(period) ? 'over ' : ''}${lasted(period)}`,
-      note: facts.goesOn(period) ? 'so far' : '',
+      note: facts.goesOn(period) ? 'so far' : (period.again ?? ''),
     },
     ...failuresOf(samples, samplesWithin(facts, period)),
     {
       label: 'Writes a second',
-      value: count(writesPerSecond(facts, period) ?? 0),
+      value: meanwhile === null ? 'none recorded' : count(meanwhile),
       note: before === null ? '' : `before: ${count(before)}`,
     },
     ...(slowestMs === null
@@ -92,11 +94,12 @@ function figuresOf(facts: IndexedFacts, period: Period): Report['figures'] {
   ];
 }
 
-/** Samples at the edges also hold what went well before and after. They count only if there are no others. */
+/** Samples at the edges also hold what went well before and after. They count only in a period too short for others. */
 function samplesWithin({ nodes }: IndexedFacts, period: Period): Sample[] {
   const touching = nodes.flatMap((node) => during(node.samples, period));
   const inside = touching.filter((sample) => contains(widened(period, -EDGE_MS), sample));
-  return inside.length > 0 ? inside : touching;
+  const isShort = lengthOf(period) <= 2 * ((highest(touching, lengthOf) ?? 0) + EDGE_MS);
+  return inside.length === 0 && isShort ? touching : inside;
 }
 
 /** null: nothing was recorded. */
@@ -113,6 +116,7 @@ function writesPerSecond(facts: IndexedFacts, period: Period): number | null {
 }
 
 function failuresOf(samples: readonly Sample[], within: readonly Sample[]): Report['figures'] {
+  if (within.length === 0) return [{ label: 'Failed requests', value: 'unknown', note: 'no node recorded this time' }];
   const calls = samples.flatMap((sample) => callsIn(sample) ?? []);
   const refused = total(samples, (sample) => totalOf(handshakesIn(sample) ?? {}));
   const failed = total(calls, failuresIn);
@@ -134,8 +138,12 @@ function failuresOf(samples: readonly Sample[], within: readonly Sample[]): Repo
 }
 
 function affectedClients({ nodes }: IndexedFacts, period: Period): Report['figures'] {
-  const failing = trafficIn(nodes, period)
-    .clients.map((client) => ({ client, failures: failuresIn(client.calls) + totalOf(client.refusedHandshakes) }))
+  const { clients } = trafficIn(nodes, period);
+  const failing = clients
+    .map((client) => ({
+      client,
+      failures: failuresIn(client.calls) + totalOf(client.refusedHandshakes) - spareHandshakes(client, clients),
+    }))
     .filter(({ client, failures }) => failures > 0 && !isConsole(client))
     .sort((a, b) => b.failures - a.failures);
   const [worst] = failing;

@@ -44,13 +44,24 @@ export function timelineOf(facts: IndexedFacts, { effect, reasons: all, conseque
     return { ...one, atUnixMs: Math.max(one.atUnixMs, ...near) };
   };
   const ends = reasons.flatMap((one) => endOf(facts, one));
+  const elections = leaderChanges(facts, whole);
+  // A new leader is dated by the end of a sample, which may be just after the recovery that it brought.
+  const afterElection = (one: Line) => {
+    const near = elections.map(({ atUnixMs }) => atUnixMs + 1).filter((at) => at - one.atUnixMs <= NEAR_MS);
+    return { ...one, atUnixMs: Math.max(one.atUnixMs, ...near) };
+  };
   const needed = [
     ...reasons.map((one) => line('cause', one.fromUnixMs, clauseOf(one))),
-    ...consequences.slice(0, 1).map((one) => afterCause(line('event', one.fromUnixMs, clauseOf(one)))),
-    ...(effect ? [afterCause(line('effect', effect.fromUnixMs, `${effect.text}${effect.again ?? ''}`))] : []),
+    ...consequences
+      .filter(({ name }) => name !== 'catchUp')
+      .slice(0, Math.max(1, MOST_REASONS + 1 - reasons.length))
+      .map((one) => afterCause(line('event', one.fromUnixMs, clauseOf(one)))),
+    ...(effect
+      ? [afterCause(line('effect', effect.fromUnixMs, `${effect.text}${effect.again ? ` (${effect.again})` : ''}`))]
+      : []),
     ...ends.slice(0, 1),
-    ...outcomeOf(facts, effect, whole),
-    ...leaderChanges(facts, whole),
+    ...outcomeOf(facts, effect, whole).map(afterElection),
+    ...elections,
     ...ends.slice(1),
   ].slice(0, MOST_LINES);
   const lesser = [...beforeIt(facts, whole), ...signsIn(facts, whole).map(afterCause)];
@@ -67,7 +78,11 @@ function endOf(facts: IndexedFacts, one: Named): Line[] {
   const what = one.fault ? 'the fault ended' : one.strength?.isDown ? `${namesOf(one.nodes)} started again` : null;
   const brief = one.cause.brief(namesOf(one.nodes) || 'the nodes');
   return [
-    line('recovery', one.toUnixMs, what ? `${what} after ${lasted(one)}` : `ended after ${lasted(one)}: ${brief}`),
+    line(
+      'recovery',
+      one.toUnixMs,
+      what ? `${what} after ${lasted(one)}` : `the cause (${brief}) ended after ${lasted(one)}`,
+    ),
   ];
 }
 
@@ -79,7 +94,7 @@ function outcomeOf(facts: IndexedFacts, effect: Effect | null, whole: Period): L
           line(
             'recovery',
             whole.toUnixMs - effect.toUnixMs <= NEAR_MS ? whole.toUnixMs : effect.toUnixMs,
-            `the effect on clients ended after ${lasted(effect)}`,
+            effect.again ? 'this stop ended' : 'the effect on clients ended',
           ),
         ]
       : [];

@@ -186,6 +186,12 @@ test('expired certificates are the cause although the probes found them later th
   expect(named()).toEqual(['certificatesExpired']);
 });
 
+test('the spare connections of a client that is served harm nobody', () => {
+  suffer(slots, { abortedHandshakes: 2 });
+  called({ ok: 30 }, { refusedHandshakes: { aborted: 60 } });
+  expect(explain(facts)).toMatchObject({ effect: null, report: { cause: 'Handshakes broken off' } });
+});
+
 test('the expired certificate of one client names that client', () => {
   suffer([2], { expiredHandshakes: 1 });
   called({}, { refusedHandshakes: { expired: 10 } });

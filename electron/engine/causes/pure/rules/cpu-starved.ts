@@ -47,7 +47,11 @@ export const cpuStarved: Cause = {
         .map((episode) => starvation(facts, node, episode)),
     ),
   against: (facts) =>
-    atWorst(facts, deniedMs, (ms) => `No node waited long for a CPU: at most ${duration(ms)} within one sample.`),
+    atWorst(
+      facts,
+      deniedMs,
+      (ms) => `No node lacked CPU for seconds. The longest wait within a sample was ${duration(ms)}.`,
+    ),
 };
 
 function starvation(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sample>): Found {
@@ -65,7 +69,7 @@ function starvation(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sampl
       stalledMs: longestPauseMs(node, episode),
     },
     remark: remarks(
-      `it got none ${share(deniedMs)} of the time`,
+      `it waited for one ${share(deniedMs)} of the time`,
       isStolen ? `the hypervisor took ${percent(stolen)} of the CPUs` : neighbourOf(node, episode, 'cpu'),
     ),
     advice: advice(

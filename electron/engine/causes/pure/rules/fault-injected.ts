@@ -20,7 +20,7 @@ export const faultInjected: Cause = {
 const adviceFor = ({ nowUnixMs }: IndexedFacts, { toUnixMs }: Period) =>
   toUnixMs >= nowUnixMs
     ? advice('Heal the fault, or wait until it ends by itself.', { kind: 'healFaults' })
-    : advice('The fault has ended. See whether the cluster is whole again.', { kind: 'showStatus' });
+    : advice('The fault has ended. Nothing is left to do if the cluster is healthy.', { kind: 'showStatus' });
 
 /** What the nodes recorded of each fault, by its id. A fault ends with the process that holds it. */
 function recorded(facts: IndexedFacts) {
@@ -40,11 +40,15 @@ function ofThisConsole(facts: IndexedFacts): Found[] {
   return facts.faults.map(({ faultId, kind, nodeIds, title, toUnixMs, ...known }) => {
     const held = byId.get(faultId) ?? [];
     const fromUnixMs = lowest(held, (one) => one.fromUnixMs) ?? known.fromUnixMs;
-    const holders = facts.nodes.filter(({ nodeId }) => nodeIds?.includes(nodeId));
     const brief = `injected ${kind ? faultName(kind) : 'fault'}`;
     // A console that was closed does not know that another one has healed the fault.
     const toldEnd = held.every(({ isEndTold }) => isEndTold) ? highest(held, (one) => one.toUnixMs) : null;
     const period = { fromUnixMs, toUnixMs: Math.max(fromUnixMs, toldEnd ?? toUnixMs ?? facts.nowUnixMs) };
+    // One order can place a fault on each of several nodes.
+    const alike = facts.faults.filter(
+      (one) => one.kind === kind && overlap(period, { ...one, toUnixMs: one.toUnixMs ?? facts.nowUnixMs }),
+    );
+    const holders = facts.nodes.filter(({ nodeId }) => alike.some((one) => one.nodeIds?.includes(nodeId)));
     const act = facts.acts.find(
       (one) =>
         ['faultInject', 'drillRun'].includes(one.kind) &&
@@ -57,7 +61,7 @@ function ofThisConsole(facts: IndexedFacts): Found[] {
       briefs: holders.length === 1 ? [`${brief} on ${namesOf(holders)}`, brief] : [brief],
       text: `${act?.who ?? 'an operator'} injected the fault "${title}"`,
       evidence: [
-        inChart(period, nodeSeries(facts.nodes, 'commitP99Ms'), `The fault ${faultId} (${title}) was active.`),
+        inChart(period, nodeSeries(facts.nodes, 'commitP99Ms'), `The fault has the id ${faultId}.`),
         ...(act ? [inAudit(act)] : []),
       ],
       advice: adviceFor(facts, period),

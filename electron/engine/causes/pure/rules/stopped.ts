@@ -21,7 +21,7 @@ export const stopped: Cause = {
       cause: 'stopped',
       acts: STOPPING,
       mend: ({ name }) =>
-        advice(`If nobody planned it, find out who stopped ${name}.`, { kind: 'showLog', node: name }),
+        advice(`If the stop was not planned, read the log of ${name}.`, { kind: 'showLog', node: name }),
     }),
   isFoundAsAnother: hasFailed,
   against: () => 'No node recorded an orderly stop.',
