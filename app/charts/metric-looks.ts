@@ -47,7 +47,7 @@ export const metricLooks = {
   commitP99Ms: {
     ...p99,
     title: 'Commit latency',
-    limit: { value: NOTICED_COMMIT_MS, text: `clients notice ${NOTICED_COMMIT_MS} ms` },
+    limit: { value: NOTICED_COMMIT_MS, text: `slow from ${NOTICED_COMMIT_MS} ms` },
   },
   decidedUpTo: { ...slots, title: 'Log progress' },
   appliedUpTo: { ...slots, title: 'Applied log' },
@@ -61,7 +61,7 @@ export const metricLooks = {
   residentBytes: { ...bytes, title: 'Memory of the node' },
   eventLoopLagMs: { ...p99, title: 'Pauses of the node' },
   cpuRatio: { ...full(BUSY_CPU_RATIO, 'busy'), title: 'Host CPU' },
-  memoryUsedRatio: { ...full(FULL_MEMORY_RATIO, 'short'), title: 'Memory' },
+  memoryUsedRatio: { ...full(FULL_MEMORY_RATIO, 'warning'), title: 'Memory' },
   diskUsedRatio: { ...full(FULL_DISK_RATIO, 'warning'), title: 'Disk used' },
   ioPressureRatio: { ...share, title: 'Time spent waiting for disks' },
 } satisfies Record<string, Look>;

@@ -43,6 +43,7 @@ export const TimeChart = memo(function TimeChart({ spec, shape = 'tile' }: TimeC
         {spec.saysUnit !== true && (
           <span className="text-2xs truncate text-faint">{spec.remark ? `${unit}, ${spec.remark}` : unit}</span>
         )}
+        {chart.drawn !== chart.recording && <span className="text-2xs text-faint">(peaks)</span>}
         {isStrip && <Legend chart={chart} lines={lines} hasValues={false} className="ml-2" />}
         <span className="ml-auto flex">
           {shape !== 'large' && <Enlarge spec={spec} />}

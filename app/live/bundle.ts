@@ -43,10 +43,12 @@ export function takeDroppedBundles(): void {
   window.addEventListener('drop', take);
 }
 
+export const distanceMs = (a: Period, b: Period) =>
+  Math.abs(a.fromUnixMs - b.fromUnixMs) + Math.abs(a.toUnixMs - b.toUnixMs);
+
 /** The explanation whose period is nearest to this one. */
-export function explanationIn({ explanations }: Bundle, { fromUnixMs, toUnixMs }: Period) {
-  const distance = (one: Period) => Math.abs(one.fromUnixMs - fromUnixMs) + Math.abs(one.toUnixMs - toUnixMs);
-  return explanations.toSorted((a, b) => distance(a) - distance(b))[0] ?? null;
+export function explanationIn({ explanations }: Bundle, period: Period) {
+  return explanations.toSorted((a, b) => distanceMs(a, period) - distanceMs(b, period))[0] ?? null;
 }
 
 export function recordingIn(bundle: Bundle, keys: readonly string[], { fromUnixMs, toUnixMs }: Period): Recording {

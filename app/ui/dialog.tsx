@@ -13,6 +13,24 @@ function firstField(popup: HTMLElement | null): HTMLElement | undefined {
   return fields.find((field) => field.checkVisibility() && !field.matches('[type=radio]:not(:checked)'));
 }
 
+/** Some fields come with the engine's answer. The first gets the focus, unless the operator has acted meanwhile. */
+function awaitField(popup: HTMLElement): void {
+  const observer = new MutationObserver(() => {
+    const field = firstField(popup);
+    field?.focus();
+    if (field) observer.disconnect();
+  });
+  observer.observe(popup, { childList: true, subtree: true });
+  for (const type of ['keydown', 'pointerdown'])
+    popup.addEventListener(type, () => observer.disconnect(), { once: true });
+}
+
+function initialFocus(popup: HTMLElement | null): HTMLElement | true {
+  const field = firstField(popup);
+  if (popup && !field) awaitField(popup);
+  return field ?? true;
+}
+
 /** Falsy: no button. `isAside`: it stands at the left. */
 export type DialogButton =
   | (ComponentProps<typeof Button> & { label: string; testId?: string | undefined; isAside?: boolean })
@@ -61,7 +79,7 @@ export function Dialog(props: {
         <Base.Backdrop className="fixed inset-0 z-40 bg-shade transition-opacity duration-150 data-[ending-style]:opacity-0 data-[starting-style]:opacity-0" />
         <Base.Popup
           ref={popup}
-          initialFocus={() => firstField(popup.current) ?? true}
+          initialFocus={() => props.size === 'full' || initialFocus(popup.current)}
           // It would cover the page that a link leads to.
           onClick={({ target }) => target instanceof Element && target.closest('a[href^="#/"]') && props.onClose()}
           className={cn(

@@ -50,7 +50,7 @@ function BuiltMenu({ trigger, children, wish }: MenuProps & { wish: MouseEvent |
     <Base.Root modal={false}>
       <Base.Trigger ref={button} render={trigger} />
       <Base.Portal>
-        <Base.Positioner sideOffset={6} align="end" className="z-40 outline-none">
+        <Base.Positioner sideOffset={6} align="end" className="z-50 outline-none">
           <Base.Popup className="min-w-44 rounded-lg border border-edge bg-panel p-1 shadow-xl shadow-black/30 outline-none">
             {children}
           </Base.Popup>

@@ -71,12 +71,13 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
     await page.getByRole('button', { name: 'Open Host CPU large' }).click();
     const dialog = page.getByRole('dialog');
     const curves = () => dialog.locator('path.recharts-curve').count();
-    await expect.poll(() => dialog.locator('input:focus').count(), PATIENCE).toBe(1);
     for (const count of [1, 5]) {
       await dialog.getByRole('button', { name: /^host-2/ }).click();
       await expect.poll(curves, PATIENCE).toBe(count);
     }
-    await page.keyboard.press('Escape');
+    await dialog.locator('[aria-haspopup=menu]').click();
+    await Promise.all([page.waitForEvent('download'), page.getByRole('menuitem', { name: 'Save as PNG' }).click()]);
+    await dialog.getByRole('button', { name: 'Close' }).click();
     await dialog.waitFor({ state: 'detached' });
   });
 

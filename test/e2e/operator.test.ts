@@ -308,6 +308,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
       await here.page.getByRole('navigation', { name: `Screens of ${name}`, exact: true }).waitFor();
       await here.tab('Settings');
       await here.at('maintain-destroy').click();
+      await here.dialog.locator('input:focus').waitFor();
       expect(await here.at('preview-run').isDisabled()).toBe(true);
       await here.page.getByLabel(`Type ${name} to confirm`).fill(name);
       await here.at('preview-run').click();

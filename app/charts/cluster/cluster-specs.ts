@@ -66,7 +66,7 @@ export function chartGroups(clusterId: string, members: readonly ChartedMember[]
   });
   const calls = {
     ...metricLooks.callsPerSecond,
-    lines: [total('callsPerSecond', 'all requests', 'accent'), total('writesPerSecond', 'writes', 'dim')],
+    lines: [total('callsPerSecond', 'all requests', 'accent'), total('writesPerSecond', 'writes', 'text')],
   };
   const errors = {
     ...units.rate,

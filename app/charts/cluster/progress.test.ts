@@ -34,6 +34,15 @@ it('names a node that is 50 slots behind on a log of a million', () => {
   ).toEqual(['0 b: 50 slots behind']);
 });
 
+it('names a steady lag of less than two seconds', () => {
+  expect(
+    progress(
+      (at) => 1e6 + at * 30,
+      (at) => 1e6 + at * 30 - 50,
+    ).notes,
+  ).toEqual(['5 b: 50 slots behind']);
+});
+
 it('dates a lag from when the node stood still', () => {
   expect(
     progress(

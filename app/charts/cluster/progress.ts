@@ -9,24 +9,35 @@ import type { Span } from '../spans.tsx';
 const DECIDED = '/decidedUpTo';
 /** The samples of one row were taken within this time. */
 const SKEW_MS = 2000;
+/** They are not further apart than this for many rows on end. */
+const USUAL_SKEW_MS = 1500;
+const STEADY_ROWS = 5;
 
 export const lagKey = (decided: string) => decided.replace(DECIDED, '/lag');
 
 /**
- * A node lags if it lacks slots that another one had `SKEW_MS` earlier. The others get the slot that all of them have
+ * A node lags if it lacks slots that another one had `SKEW_MS` earlier, or steadily a little less. The others get the slot that all of them have
  * reached. Adds a series with each node's lag.
  */
 export function withLag(rows: readonly Row[]): readonly Row[] {
   const keys = Object.keys(rows.at(-1)?.columns ?? {}).filter((key) => key.endsWith(DECIDED));
   const slots = rows.map((row) => keys.map((key) => figureAt(row, key)));
   const heads = slots.map((all) => Math.max(...all.map((slot) => slot ?? 0)));
+  const isSteadilyBehind = (at: number, node: number) => {
+    const from = at - STEADY_ROWS;
+    const perMs = ((heads[at] ?? 0) - (heads[from] ?? 0)) / ((rows[at]?.t ?? 0) - (rows[from]?.t ?? 0));
+    const isBehind = (head: number, row: number) => head - (slots[from + row]?.[node] ?? head) > perMs * USUAL_SKEW_MS;
+    return from >= 0 && perMs >= 0 && heads.slice(from, at + 1).every(isBehind);
+  };
   let earlier = -1;
   const lagging = rows.map(({ t }, at) => {
     // Neighbouring rows of a long period may hold the end of one interval and the beginning of the next.
     while (earlier < at - 2 && (rows[earlier + 1]?.t ?? t) <= t - SKEW_MS) earlier += 1;
     // After a restore the log begins anew, at a lower slot.
     const due = (heads[earlier] ?? 0) > (heads[at] ?? 0) ? 0 : (heads[earlier] ?? 0);
-    return (slots[at] ?? []).map((slot) => slot !== null && slot < due);
+    return (slots[at] ?? []).map(
+      (slot, node) => slot !== null && slot !== heads[at] && (slot < due || isSteadilyBehind(at, node)),
+    );
   });
   // The lag began when the node came to stand still.
   for (let at = rows.length - 2; at >= 0; at--)

@@ -2,8 +2,9 @@
 import type { Recording } from '../../live/recording.ts';
 import type { Range, Spike } from '../axes.ts';
 import { type ChartLine, lineName } from '../chart-line.ts';
+import type { ChartSpec } from '../use-chart.ts';
 
-export interface ChartData extends Range {
+export interface ChartData extends Range, Pick<ChartSpec, 'limit' | 'annotate'> {
   readonly title: string;
   readonly unit: string;
   readonly lines: readonly ChartLine[];

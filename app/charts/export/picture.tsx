@@ -1,17 +1,19 @@
 /** Draws a chart as a PNG for reports, in the console's colours, with times in UTC. */
 import { flushSync } from 'react-dom';
 import { createRoot } from 'react-dom/client';
-import { CartesianGrid, Line, LineChart, ReferenceArea, XAxis, YAxis } from 'recharts';
+import { CartesianGrid, Line, LineChart, ReferenceArea, ReferenceLine, XAxis, YAxis } from 'recharts';
 import type { FaultPeriod, Mark } from '../../../electron/contract/history.ts';
 import { timeAxis, valueAxis } from '../axes.ts';
-import { lineLook, lineName } from '../chart-line.ts';
+import { isUnknown, lineLook, lineName } from '../chart-line.ts';
 import { HEIGHT, pointsOf, WIDTH } from '../curves.ts';
+import { gapsIn } from '../gaps.ts';
+import { arranged } from '../spans.tsx';
 import type { ChartData } from './chart-data.ts';
 
 const size = { width: 1200, height: 400 };
 /** Pixels per unit. 2 keeps the picture sharp in print. */
 const SCALE = 2;
-const margin = { top: 80, right: 16, bottom: 8, left: 24 };
+const margin = { top: 124, right: 44, bottom: 8, left: 24 };
 
 interface Pictured {
   readonly subject: string;
@@ -42,8 +44,21 @@ export async function pictureOf(pictured: Pictured): Promise<Blob> {
 }
 
 function Picture({ subject, chart, faults, marks }: Pictured) {
-  const { title, unit, lines, recording, bottom, top } = chart;
+  const { title, unit, lines, recording, bottom, top, limit } = chart;
   const { fromUnixMs, toUnixMs } = recording;
+  const spans = [...faults, ...marks].map((one) => ({
+    fromUnixMs: one.fromUnixMs,
+    toUnixMs: one.toUnixMs ?? toUnixMs,
+    text: one.title,
+    colour: 'faultId' in one ? 'var(--color-fault)' : 'var(--color-accent)',
+  }));
+  const gaps = gapsIn(recording, (row) => !isUnknown(lines, row)).map((gap) => ({
+    ...gap,
+    text: 'unknown',
+    colour: 'var(--color-dim)',
+  }));
+  const plotLeft = margin.left + valueAxis(chart).width;
+  const plotWidth = size.width - margin.right - plotLeft;
   const isLong = toUnixMs - fromUnixMs > 86_400_000;
   return (
     <LineChart {...size} margin={margin} accessibilityLayer={false}>
@@ -63,22 +78,38 @@ function Picture({ subject, chart, faults, marks }: Pictured) {
       <CartesianGrid vertical={false} stroke="var(--color-line)" />
       <XAxis {...timeAxis(recording)} tickFormatter={(t: number) => inUtc(t).slice(...(isLong ? [5, 16] : [11]))} />
       <YAxis {...valueAxis(chart)} />
-      {[...faults, ...marks]
-        .filter((span) => span.fromUnixMs <= toUnixMs && (span.toUnixMs ?? toUnixMs) >= fromUnixMs)
-        .map((span) => {
-          const fill = 'faultId' in span ? 'var(--color-fault)' : 'var(--color-accent)';
-          return (
+      {arranged([...spans, ...gaps, ...(chart.annotate?.(recording, lines) ?? [])], recording, plotWidth).map(
+        ({ span, row, left, room }) => (
+          <g key={`${span.fromUnixMs} ${span.text}`}>
             <ReferenceArea
-              key={`${span.fromUnixMs} ${span.title}`}
               x1={Math.max(fromUnixMs, span.fromUnixMs)}
-              x2={span.toUnixMs ?? toUnixMs}
+              x2={span.toUnixMs}
               ifOverflow="hidden"
-              fill={fill}
+              fill={span.colour}
               fillOpacity={0.16}
-              label={{ value: span.title, position: 'insideTopLeft', fill, fontSize: 13 }}
             />
-          );
-        })}
+            {/* A nested SVG cuts off a name that is longer than its room. */}
+            <svg
+              aria-hidden
+              x={plotLeft + (plotWidth * left) / 100}
+              y={margin.top - 18 - 16 * row}
+              width={(plotWidth * room) / 100}
+            >
+              <text y={12} fontSize={11} fill={span.colour}>
+                {span.text}
+              </text>
+            </svg>
+          </g>
+        ),
+      )}
+      {limit && (
+        <ReferenceLine
+          y={limit.value}
+          stroke="var(--color-warn)"
+          strokeDasharray="4 4"
+          label={{ value: limit.text, position: 'insideTopLeft', fill: 'var(--color-warn)', fontSize: 11 }}
+        />
+      )}
       {lines.map((line) => (
         <Line
           key={line.series}

@@ -5,7 +5,7 @@ import type { Bundle } from '../../../electron/contract/bundle.ts';
 import { hasCause, type Incident, periodAround } from '../../../electron/contract/incidents.ts';
 import type { Period } from '../../../electron/contract/period.ts';
 import { reportIn } from '../../../electron/contract/post-mortem.ts';
-import { explanationIn } from '../../live/bundle.ts';
+import { distanceMs, explanationIn } from '../../live/bundle.ts';
 import { addressOf } from '../../live/incidents/incidents.ts';
 import { calls } from '../../state/calls.ts';
 import { engineNow, useAtNow } from '../../state/clock.ts';
@@ -27,6 +27,9 @@ const columns = [
 
 /** Each row reads the nodes' records, so its answer is kept. That of an open incident is renewed sooner. */
 const KEPT_MS = { ended: 10 * 60_000, open: 30_000 };
+
+/** Periods whose ends differ by less than this are those of one incident. */
+const SAME_MS = 10_000;
 
 interface TableProps {
   readonly incidents: readonly Incident[];
@@ -59,9 +62,7 @@ function Row(props: TableProps & { incident: Incident }) {
   const { effect, cause, felt } = useSummary(props, isNear);
   // An incident opens a moment after its first sign. The nodes' records know the exact times.
   const isExact =
-    felt &&
-    incident.endedAtUnixMs !== null &&
-    felt.toUnixMs - felt.fromUnixMs >= incident.endedAtUnixMs - incident.beganAtUnixMs;
+    felt && distanceMs(felt, { fromUnixMs: incident.beganAtUnixMs, toUnixMs: incident.endedAtUnixMs ?? 0 }) < SAME_MS;
   const [beganAtUnixMs, endedAtUnixMs] = isExact
     ? [felt.fromUnixMs, felt.toUnixMs]
     : [incident.beganAtUnixMs, incident.endedAtUnixMs];
@@ -105,6 +106,13 @@ interface Summary {
   readonly felt?: Period | null;
 }
 
+function ownExplanation(bundle: Bundle, incident: Incident) {
+  const around = periodAround(incident, bundle.toUnixMs, bundle.incidents);
+  const period = { ...around, fromUnixMs: Math.max(bundle.fromUnixMs, around.fromUnixMs) };
+  const nearest = explanationIn(bundle, period);
+  return nearest && distanceMs(nearest, period) < SAME_MS ? nearest : null;
+}
+
 /** Hosts that are in trouble get one such question at a time. */
 let lastQuestion: Promise<unknown> = Promise.resolve();
 
@@ -130,7 +138,8 @@ function useSummary({ incident, incidents, bundle }: TableProps & { incident: In
     refetchInterval: endedAtUnixMs === null && keptMs,
   });
   if (!isRecorded) return { effect: '–', cause: incident.text };
-  const explanation = bundle ? explanationIn(bundle, periodAround(incident, bundle.toUnixMs, incidents)) : data;
+  const explanation = bundle ? ownExplanation(bundle, incident) : data;
+  if (explanation === null) return { effect: '–', cause: 'Not explained in this bundle' };
   if (explanation) return { ...reportIn(explanation), felt: explanation.effect };
   return error ? { effect: 'Not known', cause: failureOf(error).message } : { effect: 'Reading…', cause: 'Reading…' };
 }

@@ -45,16 +45,18 @@ export function KeysView({ onShown, ...source }: Source & { onShown: (shown: Sho
   if (isLinked && !wasLinked) setSearch({ ...noSearch, deleted: true });
   const [open, setOpen] = useState<Open>(null);
   const isFiltered = isSearch(typedSearch);
-  useLayoutEffect(() => {
-    onShown({ prefix, revision, isFiltered });
-    return () => onShown(null);
-  }, [onShown, prefix, revision, isFiltered]);
   const reading = { asKnownBy: source.asKnownBy, revision };
   const typed = useSettled(prefix, 150);
   const asked = keyBytes(typed) === null ? '' : typed;
   const settled = useSettled(typedSearch, 250);
   const search = keyBytes(settled.text) === null ? noSearch : settled;
   const keys = useKeys({ clusterId, prefix: asked, delimiter, ...reading }, search);
+  // The list keeps its revision until it is read again. After a failure it may be gone.
+  const listed = revision ?? (keys.error === null ? keys.read?.revision : null) ?? null;
+  useLayoutEffect(() => {
+    onShown({ prefix, revision: listed, isFiltered });
+    return () => onShown(null);
+  }, [onShown, prefix, listed, isFiltered]);
   const shown = useSettled(selected, 80);
   const select = (selected: Selected | null) => setSelection({ prefix, selected });
   const goTo = (to: string) => setSelection({ prefix: to, selected: null });
