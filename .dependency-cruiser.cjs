@@ -2,7 +2,7 @@
 const forbid = (name, from, to, comment) => ({ name, severity: 'error', comment, from, to });
 const tests = '\\.test\\.tsx?$';
 /** Of the engine; computed from what is given, without input or output. */
-const pure = '^electron/engine/(status|provision/plan|[^/]+/pure)/';
+const pure = '^electron/engine/(monitoring/status|changes/install/plan|.+/pure)/';
 
 /**
  * One order of the folders below `root`, from top to bottom, types included; above them all are the files that lie flat in `root` and put
@@ -27,66 +27,43 @@ function strictOrder(name, root, folders) {
   return [...rules, complete];
 }
 
-const engineOrder = [
-  'cluster-file',
-  'bundles',
-  'alerts',
-  'maintenance',
-  'incidents',
-  'what-if',
-  'drills',
-  'preflight',
-  'access',
-  'kv',
-  'provision',
-  'backup',
-  'terminals',
-  'clients',
-  'causes',
-  'recordings',
-  'journal',
-  'acceptors',
-  'health',
-  'actions',
-  'changes',
-  'faults',
-  'telemetry',
-  'inventory',
-  'port',
-  'hosts',
-  'agents',
-  'lab',
-  'certificates',
-  'audit',
-  'operations',
-  'store',
-  'etcd',
-  'ssh',
-  'status',
-  'checker',
-  'yaml',
-  'failures',
-  'computer',
-];
+const engineOrder = ['drills', 'incidents', 'changes', 'monitoring', 'hosts', 'state'];
 
-/** Of the engine's folders, those that have more than one of their own. */
+/** The order within each part of the engine, and within its folders that have several of their own. */
 const ordersWithin = {
-  drills: ['run', 'report', 'application', 'probe', 'file'],
-  preflight: ['pure', 'probes'],
-  provision: [
-    'restoring',
-    'recovery',
+  drills: ['what-if', 'library', 'run', 'report', 'application', 'probe', 'file', 'checker'],
+  incidents: ['bundles', 'tracking', 'causes'],
+  changes: [
+    'cluster-file',
+    'alerts',
+    'maintenance',
+    'preflight',
+    'access',
+    'kv',
+    'trial',
+    'host-address',
+    'clusters',
+    'restore',
+    'recover',
     'members',
-    'reseed',
-    'salvage',
-    'rollout',
+    'generations',
+    'data-folders',
+    'certificates',
+    'install/cluster',
     'adoption',
     'record',
-    'apply',
-    'plan',
+    'install/host',
+    'install/plan',
+    'backup',
+    'actions',
+    'runner',
   ],
-  ssh: ['openssh', 'ssh2', 'keys', 'config', 'basics'],
-  telemetry: ['store', 'prometheus', 'rings'],
+  'changes/preflight': ['pure', 'probes'],
+  monitoring: ['clients', 'recordings', 'journal', 'acceptors', 'health', 'live', 'faults', 'telemetry', 'status'],
+  'monitoring/telemetry': ['store', 'prometheus', 'rings'],
+  hosts: ['terminals', 'inventory', 'port', 'registry', 'agents', 'lab', 'etcd', 'ssh'],
+  'hosts/ssh': ['openssh', 'ssh2', 'keys', 'config', 'basics'],
+  state: ['certificates', 'audit', 'operations', 'store', 'yaml', 'failures', 'computer'],
 };
 
 const nodeOrder = [
@@ -203,14 +180,14 @@ module.exports = {
     ),
     forbid(
       'claims-come-from-changes',
-      { path: '^electron/', pathNot: '/provision/clusters\\.ts$' },
-      { path: '/provision/record/claim\\.ts$', dependencyTypesNot: ['type-only'] },
+      { path: '^electron/', pathNot: '/changes/clusters/clusters\\.ts$' },
+      { path: '/changes/record/claim\\.ts$', dependencyTypesNot: ['type-only'] },
       'Only the runner gets a claim: so there is a lock, an entry in the audit, and an end on record.',
     ),
     forbid(
       'changes-use-the-port',
-      { path: '^electron/engine/(cluster-file|maintenance|provision|backup|changes|actions)/', pathNot: tests },
-      { path: '^electron/engine/ssh/(elevation|connection|command-run|pool)\\.ts$' },
+      { path: '^electron/engine/changes/(?!preflight/)', pathNot: tests },
+      { path: '^electron/engine/hosts/ssh/(elevation|connection|command-run|pool)\\.ts$' },
       'A change reaches hosts only through `HostPort`, so the simulated fleet can run it.',
     ),
     forbid(

@@ -1,5 +1,5 @@
 /**
- * The renderer's entry point. It runs in a browser sandbox and knows only the engine's contract. ARCHITECTURE.md lists the folders; each
+ * The renderer's entry point. It runs in a browser sandbox and knows only the engine's contract. The code map lists the folders; each
  * imports only those below it.
  */
 import { QueryClientProvider } from '@tanstack/react-query';

@@ -29,7 +29,8 @@ function projectOf(file: string): Project {
 }
 
 /** These compute only. All others may need Linux: its shell, /proc, unix sockets, or nodes. */
-const PORTABLE = '{app,electron/contract,electron/engine/{status,checker,*/pure},cluster-node/{paxos,machine,basics}}';
+const PORTABLE =
+  '{app,electron/contract,electron/engine/{monitoring/status,drills/checker,*/*/pure},cluster-node/{paxos,machine,basics}}';
 const testsIn = (folders: string) =>
   globSync(`${folders}/**/*.test.{ts,tsx}`, { cwd: root }).map((file) => file.replaceAll(sep, '/'));
 const all = testsIn('{app,electron,cluster-node,test}');

@@ -4,7 +4,7 @@ import { createServer as createSecureServer } from 'node:https';
 import { type AddressInfo, connect, type Server } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
-import { clientApiLeaf, createAuthority, issue } from '../../electron/engine/certificates/certificates.ts';
+import { clientApiLeaf, createAuthority, issue } from '../../electron/engine/state/certificates/certificates.ts';
 import { type OutboundRequest, outboundRequest } from './outbound-http.ts';
 import { takesProxy } from './proxy-exceptions.ts';
 

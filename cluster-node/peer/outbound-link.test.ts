@@ -3,7 +3,12 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import tls from 'node:tls';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { createAuthority, issue, type KeyPair, peerLeaf } from '../../electron/engine/certificates/certificates.ts';
+import {
+  createAuthority,
+  issue,
+  type KeyPair,
+  peerLeaf,
+} from '../../electron/engine/state/certificates/certificates.ts';
 import type { SystemError } from '../contract/system-error.ts';
 import { CurrentTls } from '../net/current-tls.ts';
 import { encodeFrame, type Hello, PEER_PROTOCOL_VERSION } from './codec.ts';

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import tls from 'node:tls';
 import { pino } from 'pino';
 import { expect, it, onTestFinished } from 'vitest';
-import { createAuthority, issue, peerLeaf } from '../../electron/engine/certificates/certificates.ts';
+import { createAuthority, issue, peerLeaf } from '../../electron/engine/state/certificates/certificates.ts';
 import { freePorts } from '../../test/fixtures/free-ports.ts';
 import { encodeFrame, type Hello, PEER_PROTOCOL_VERSION } from './codec.ts';
 import { LinkFilter } from './link-filter.ts';

@@ -7,10 +7,10 @@ import { open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type AfterPackContext, Arch } from 'electron-builder';
 import { runtimeResources } from '../cli/resources.ts';
-import { hostRuntimes } from '../engine/computer/host-runtime.ts';
-import { nodeTarget } from '../engine/computer/system.ts';
-import { failureOf } from '../engine/failures/failure.ts';
-import { Runtimes } from '../engine/provision/apply/runtimes.ts';
+import { Runtimes } from '../engine/changes/install/host/runtimes.ts';
+import { hostRuntimes } from '../engine/state/computer/host-runtime.ts';
+import { nodeTarget } from '../engine/state/computer/system.ts';
+import { failureOf } from '../engine/state/failures/failure.ts';
 
 export default async function afterPack(context: AfterPackContext): Promise<void> {
   const { appOutDir, electronPlatformName: platform, packager } = context;

@@ -112,8 +112,8 @@ async function buildProcesses(): Promise<void> {
   await Promise.all([
     buildInAscii(nodeProgram, (text) => withLoader(text, shared)),
     buildInAscii(commandLine),
-    bundle(esm('electron/engine/lab/server-main.ts', 'dist/lab/server.js')),
-    bundle(esm('electron/engine/telemetry/store/thread-main.ts', 'dist/history/thread.js')),
+    bundle(esm('electron/engine/hosts/lab/server-main.ts', 'dist/lab/server.js')),
+    bundle(esm('electron/engine/monitoring/telemetry/store/thread-main.ts', 'dist/history/thread.js')),
     bundle(esm('electron/simulator/main.ts', 'dist/simulator/drill.js')),
     bundle(esm('electron/desktop/main.ts', 'dist/desktop/main.js')),
     bundle(esm('electron/desktop/engine-process.ts', 'dist/desktop/engine.js')),

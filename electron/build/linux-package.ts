@@ -4,12 +4,22 @@
  * with the files as `SOURCE=PATH`. An option that it does not know is an error.
  */
 import { execFileSync } from 'node:child_process';
-import { chmodSync, copyFileSync, cpSync, globSync, mkdirSync, mkdtempSync } from 'node:fs';
-import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  copyFileSync,
+  cpSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { findProgram } from '../engine/computer/programs.ts';
+import { findProgram } from '../engine/state/computer/programs.ts';
 
 const text = { type: 'string', default: '' } as const;
 const texts = { type: 'string', multiple: true } as const;

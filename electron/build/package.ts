@@ -5,7 +5,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
-import { findProgram } from '../engine/computer/programs.ts';
+import { findProgram } from '../engine/state/computer/programs.ts';
 
 const root = join(import.meta.dirname, '../..');
 const given = process.argv.slice(2);

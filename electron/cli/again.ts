@@ -1,5 +1,5 @@
 /** Builds commands that people can copy and run: the typed command with other options, or a new one. */
-import { shellQuote } from '../engine/ssh/basics/shell-command.ts';
+import { shellQuote } from '../engine/hosts/ssh/basics/shell-command.ts';
 
 /**
  * Options that replace the typed ones. A text is the value, true means a flag without value, null removes the option.

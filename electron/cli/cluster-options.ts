@@ -15,7 +15,7 @@ import {
   settingNames,
   settingTexts,
 } from '../contract/settings.ts';
-import { clientCasIn } from '../engine/certificates/client-trust.ts';
+import { clientCasIn } from '../engine/state/certificates/client-trust.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { commandLine } from './again.ts';
 import type { Values } from './command.ts';

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ORPCError } from '@orpc/client';
 import { expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
-import { FailureError } from '../engine/failures/failure.ts';
+import { FailureError } from '../engine/state/failures/failure.ts';
 import { failureIn, noteFailure, UsageError, withEngine, type withEngineToRead } from './context.ts';
 
 it('keeps a failure and its known remedies if a later release adds a kind of remedy', () => {

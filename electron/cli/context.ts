@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { ORPCError } from '@orpc/client';
 import { type Failure, failureSchema, type HostView } from '../contract/model.ts';
 import { remedySchema } from '../contract/remedies.ts';
-import { type FailureFacts, failureOf } from '../engine/failures/failure.ts';
+import { type FailureFacts, failureOf } from '../engine/state/failures/failure.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { again, asCalled, type OtherOptions } from './again.ts';
 import type { AnyEngine } from './engine.ts';

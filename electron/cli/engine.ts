@@ -5,9 +5,9 @@
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { createRouterClient } from '@orpc/server';
-import { type Caller, onBehalfOf } from '../engine/computer/caller.ts';
 import type { Engine } from '../engine/engine.ts';
-import { keyringOrMemory } from '../engine/hosts/keyring.ts';
+import { keyringOrMemory } from '../engine/hosts/registry/keyring.ts';
+import { type Caller, onBehalfOf } from '../engine/state/computer/caller.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { joinOrOpen } from '../serve/join-or-open.ts';
 import { type EngineSocket, engineSocketPath, openEngineSocket } from '../serve/socket-server.ts';

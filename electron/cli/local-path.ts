@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
-import { expandTilde } from '../engine/ssh/config/tokens.ts';
-import { realWorld } from '../engine/ssh/config/world.ts';
+import { expandTilde } from '../engine/hosts/ssh/config/tokens.ts';
+import { realWorld } from '../engine/hosts/ssh/config/world.ts';
 
 /** Makes a typed path absolute. Expands `~`, because shells do not in `--key=~/.ssh/id_ed25519`. */
 export function localPath(typed: string): string {

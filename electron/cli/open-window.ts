@@ -3,8 +3,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { findBrowser } from '../engine/computer/programs.ts';
-import { desktop } from '../engine/computer/system.ts';
+import { findBrowser } from '../engine/state/computer/programs.ts';
+import { desktop } from '../engine/state/computer/system.ts';
 import { wasSignalled } from './signals.ts';
 
 export interface AppWindow {

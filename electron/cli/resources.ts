@@ -3,11 +3,11 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
 import { installedPackage } from '../build/installed.js';
-import { cacheDir } from '../engine/computer/folders.ts';
-import { HOST_RUNTIME_VERSION, hostRuntimes } from '../engine/computer/host-runtime.ts';
-import { executable } from '../engine/computer/programs.ts';
-import { nodeTarget } from '../engine/computer/system.ts';
 import type { EngineResources } from '../engine/engine.ts';
+import { cacheDir } from '../engine/state/computer/folders.ts';
+import { HOST_RUNTIME_VERSION, hostRuntimes } from '../engine/state/computer/host-runtime.ts';
+import { executable } from '../engine/state/computer/programs.ts';
+import { nodeTarget } from '../engine/state/computer/system.ts';
 
 const buildRecordSchema = z.object({ nodeBundle: z.object({ version: z.string() }) });
 

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { usualStateDir } from '../engine/computer/folders.ts';
+import { usualStateDir } from '../engine/state/computer/folders.ts';
 import { localPath } from './local-path.ts';
 
 /**

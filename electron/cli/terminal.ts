@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
 import { WriteStream } from 'node:tty';
-import { ownJob } from '../engine/computer/programs.ts';
+import { ownJob } from '../engine/state/computer/programs.ts';
 import { commandEnded, isHosting, whenRunning } from './launcher.ts';
 import { type Lines, rendered } from './lines.ts';
 import { clearLive } from './output.ts';

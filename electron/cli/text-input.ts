@@ -1,9 +1,9 @@
 /** Reads the small files and secrets that a command is given. Each function throws UsageError. */
 import { CERTIFICATE_FILE_BYTES, certificateFileText } from '../contract/cas.ts';
 import { decodeText, SECRET_FILE_BYTES } from '../contract/text-file.ts';
-import { readCertificates } from '../engine/certificates/ca-files.ts';
-import { readSmallFile, readSmallStream } from '../engine/computer/small-file.ts';
-import { failureOf } from '../engine/failures/failure.ts';
+import { readCertificates } from '../engine/state/certificates/ca-files.ts';
+import { readSmallFile, readSmallStream } from '../engine/state/computer/small-file.ts';
+import { failureOf } from '../engine/state/failures/failure.ts';
 import { UsageError } from './context.ts';
 import { localPath } from './local-path.ts';
 import { ask, inTurn, isAtTerminal } from './terminal.ts';

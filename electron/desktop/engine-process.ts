@@ -4,7 +4,7 @@
  */
 import type { MessagePortMain } from 'electron';
 import { loadResources } from '../cli/resources.ts';
-import { adoptLoginPath } from '../engine/computer/programs.ts';
+import { adoptLoginPath } from '../engine/state/computer/programs.ts';
 import { joinOrOpen } from '../serve/join-or-open.ts';
 import { joinEngine } from './joined-engine.ts';
 import { openOwnEngine } from './own-engine.ts';

@@ -6,8 +6,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { app, type BrowserWindow } from 'electron';
 import { WITHOUT_DRIVER } from '../cli/electron-line.ts';
-import { cacheDir } from '../engine/computer/folders.ts';
-import { makePrivateFolder } from '../engine/computer/private-files.ts';
+import { cacheDir } from '../engine/state/computer/folders.ts';
+import { makePrivateFolder } from '../engine/state/computer/private-files.ts';
 import { isStartedByCommand, reportToCommand } from './command.ts';
 import { quitNow } from './quitting.ts';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { app, BrowserWindow, clipboard, dialog, type MessageBoxOptions, shell } from 'electron';
 import { LATE_AFTER_MS } from '../cli/electron-line.ts';
 import { loadResources } from '../cli/resources.ts';
-import { desktop } from '../engine/computer/system.ts';
+import { desktop } from '../engine/state/computer/system.ts';
 import { quitNow } from './quitting.ts';
 
 /** A switch of the application: the user has chosen the browser. */

@@ -1,6 +1,6 @@
 /** The application's menu. Nothing in it changes a cluster, so no shortcut can do so by accident. */
 import { app, clipboard, type MenuItemConstructorOptions, type WebContents } from 'electron';
-import { desktop } from '../engine/computer/system.ts';
+import { desktop } from '../engine/state/computer/system.ts';
 import { APP_ORIGIN } from './origin.ts';
 
 type Item = MenuItemConstructorOptions;

@@ -2,7 +2,7 @@
 import { RPCHandler } from '@orpc/server/message-port';
 import { engineLog } from '../cli/log.ts';
 import { createEngine, type EngineResources } from '../engine/engine.ts';
-import type { SecretStore } from '../engine/hosts/secrets.ts';
+import type { SecretStore } from '../engine/hosts/registry/secrets.ts';
 import { openEngineSocket } from '../serve/socket-server.ts';
 import type { ServedEngine } from './served-engine.ts';
 

@@ -2,7 +2,7 @@
  * A store of secrets that asks the shell, because only Electron's main process can use the operating system's
  * encryption.
  */
-import type { SecretStore } from '../engine/hosts/secrets.ts';
+import type { SecretStore } from '../engine/hosts/registry/secrets.ts';
 import type { ToEngine, ToShell } from './shell-messages.ts';
 
 type Question =

@@ -1,5 +1,5 @@
 import { app, BrowserWindow, nativeTheme, screen, type WebContents } from 'electron';
-import { desktop } from '../engine/computer/system.ts';
+import { desktop } from '../engine/state/computer/system.ts';
 import { offerContextMenu } from './context-menu.ts';
 import { APP_ORIGIN } from './origin.ts';
 import { firstPlace, readPlace, stillThere, writePlace } from './window-place.ts';

@@ -1,8 +1,9 @@
 /** The programs that share the engine: what happens when one arrives, and to its operations when it leaves. */
-import { type Caller, currentCaller, onBehalfOf, presentCallers } from './computer/caller.ts';
-import type { Prompts } from './hosts/prompts.ts';
+
+import type { Prompts } from './hosts/registry/prompts.ts';
 import type { LiveFleet } from './live-fleet.ts';
-import type { Operations } from './operations/operations.ts';
+import { type Caller, currentCaller, onBehalfOf, presentCallers } from './state/computer/caller.ts';
+import type { Operations } from './state/operations/operations.ts';
 
 interface CallersParts {
   readonly operations: Operations;

@@ -5,17 +5,17 @@
  */
 import type { FleetSnapshot } from '../contract/fleet.ts';
 import type { ClusterView, Failure, HostView, Operation } from '../contract/model.ts';
-import { agentTarget } from './agents/agents.ts';
-import type { LiveContext } from './changes/context.ts';
-import { failureOf } from './failures/failure.ts';
-import type { HostHealths } from './health/host-health.ts';
-import type { PortProbes } from './health/port-probes.ts';
-import { isPlannedKind } from './incidents/pure/planned.ts';
-import { latest } from './operations/latest.ts';
-import { clusterStatusOf } from './status/cluster-status.ts';
-import { isObstacle, type ObservedCluster, type Trends } from './status/observed-cluster.ts';
-import { clusterView, type HostObservation, hostView } from './status/views.ts';
-import { generationOf, type StoredCluster } from './store/records.ts';
+import { agentTarget } from './hosts/agents/agents.ts';
+import { isPlannedKind } from './incidents/tracking/pure/planned.ts';
+import type { HostHealths } from './monitoring/health/host-health.ts';
+import type { PortProbes } from './monitoring/health/port-probes.ts';
+import type { LiveContext } from './monitoring/live/context.ts';
+import { clusterStatusOf } from './monitoring/status/cluster-status.ts';
+import { isObstacle, type ObservedCluster, type Trends } from './monitoring/status/observed-cluster.ts';
+import { clusterView, type HostObservation, hostView } from './monitoring/status/views.ts';
+import { failureOf } from './state/failures/failure.ts';
+import { latest } from './state/operations/latest.ts';
+import { generationOf, type StoredCluster } from './state/store/records.ts';
 
 const SECOND_MS = 1000;
 /** Milliseconds between two snapshots, so that a sample is on the screen within 400 ms. */

@@ -1,15 +1,15 @@
 import { implement } from '@orpc/server';
 import { planCalls } from '../contract/planned-steps.ts';
-import { alertSettings } from './alerts/changes.ts';
-import { runsOf } from './changes/admission.ts';
-import { endMaintenance, enterMaintenance } from './maintenance/maintenance.ts';
-import { rebootParts } from './maintenance/maintenance-calls.ts';
-import { reboot } from './maintenance/reboot.ts';
-import { backupSettings } from './provision/backup-settings.ts';
-import { setAsideDeletion } from './provision/restoring/delete-set-aside.ts';
-import { restart } from './provision/rollout/restart.ts';
-import type { ProvisioningParts } from './provision/rollout/rollout.ts';
-import { rotation } from './provision/rollout/rotation.ts';
+import { alertSettings } from './changes/alerts/changes.ts';
+import { rotation } from './changes/certificates/rotation.ts';
+import { backupSettings } from './changes/clusters/backup-settings.ts';
+import { restart } from './changes/install/cluster/restart.ts';
+import type { ProvisioningParts } from './changes/install/cluster/rollout.ts';
+import { endMaintenance, enterMaintenance } from './changes/maintenance/maintenance.ts';
+import { rebootParts } from './changes/maintenance/maintenance-calls.ts';
+import { reboot } from './changes/maintenance/reboot.ts';
+import { setAsideDeletion } from './changes/restore/delete-set-aside.ts';
+import { runsOf } from './changes/runner/admission.ts';
 
 const os = implement(planCalls);
 

@@ -1,7 +1,7 @@
 /** Joins the handlers of all folders into the whole contract. */
 import { implement, type Router } from '@orpc/server';
 import { type Contract, contract } from '../contract/contract.ts';
-import { answerFailures } from './failures/failed-calls.ts';
+import { answerFailures } from './state/failures/failed-calls.ts';
 
 export type EngineRouter = ReturnType<typeof createRouter>;
 

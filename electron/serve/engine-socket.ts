@@ -10,9 +10,9 @@ import { RPCLink } from '@orpc/client/websocket';
 import type { ContractRouterClient } from '@orpc/contract';
 import { WebSocket } from 'ws';
 import type { Contract } from '../contract/contract.ts';
-import type { Caller } from '../engine/computer/caller.ts';
-import { connectPrivately } from '../engine/computer/private-socket.ts';
-import { FailureError } from '../engine/failures/failure.ts';
+import type { Caller } from '../engine/state/computer/caller.ts';
+import { connectPrivately } from '../engine/state/computer/private-socket.ts';
+import { FailureError } from '../engine/state/failures/failure.ts';
 import { ADDRESS_PATH, INTRODUCES, OPENED_BY } from './socket-protocol.ts';
 import { engineSocketPath } from './socket-server.ts';
 

@@ -1,6 +1,6 @@
 /** Only one engine can use a state folder, so a program joins the running one or opens its own. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { failureOf } from '../engine/failures/failure.ts';
+import { failureOf } from '../engine/state/failures/failure.ts';
 
 const TURN_WITHIN_MS = 30_000;
 const TURN_POLL_MS = 100;

@@ -2,7 +2,7 @@
 import type { Context } from '@orpc/server';
 import type { RPCHandler } from '@orpc/server/ws';
 import type { WebSocket } from 'ws';
-import { type Caller, onBehalfOf } from '../engine/computer/caller.ts';
+import { type Caller, onBehalfOf } from '../engine/state/computer/caller.ts';
 
 /** The largest message from a client is an imported value of 10 MiB in base64. */
 export const MAX_MESSAGE_BYTES = 16 << 20;

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { RPCHandler } from '@orpc/server/ws';
 import { type WebSocket, WebSocketServer } from 'ws';
-import { type Caller, callerSchema } from '../engine/computer/caller.ts';
 import type { Engine } from '../engine/engine.ts';
+import { type Caller, callerSchema } from '../engine/state/computer/caller.ts';
 import { admitClient, MAX_MESSAGE_BYTES } from './rpc-client.ts';
 import { ADDRESS_PATH, INTRODUCES, OPENED_BY } from './socket-protocol.ts';
 

@@ -4,9 +4,9 @@
  */
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
-import { LONGEST_SOCKET_PATH, listenPrivately } from '../engine/computer/private-socket.ts';
 import type { Engine } from '../engine/engine.ts';
-import { FailureError } from '../engine/failures/failure.ts';
+import { LONGEST_SOCKET_PATH, listenPrivately } from '../engine/state/computer/private-socket.ts';
+import { FailureError } from '../engine/state/failures/failure.ts';
 import type { Reception, SocketOptions } from './socket-guests.ts';
 
 export const engineSocketPath = (stateDir: string): string => join(stateDir, 'engine.sock');

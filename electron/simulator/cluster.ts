@@ -6,7 +6,7 @@ import { SimulatedNode } from '../../cluster-node/simulator/node.ts';
 import { World } from '../../cluster-node/simulator/world.ts';
 import type { Labels } from '../contract/labels.ts';
 import type { DrilledCluster } from '../engine/drills/file/moves.ts';
-import type { ClusterModel } from '../engine/drills/simulator.ts';
+import type { ClusterModel } from '../engine/drills/library/simulator.ts';
 
 /** Clients, faults and conditions are checked at this interval. */
 export const STEP_MS = 10;

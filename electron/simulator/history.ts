@@ -1,13 +1,13 @@
 /**
  * Checks what the clients of a simulated cluster saw, with a checker that knows nothing of the protocol
- * (electron/engine/checker): each key is a register, and every write writes another value. The outcome of a request
+ * (electron/engine/drills/checker): each key is a register, and every write writes another value. The outcome of a request
  * whose node died, whose client gave up or that is still in progress is unknown.
  */
 import { Violation } from '../../cluster-node/simulator/violation.ts';
 import type { ClientOperation } from '../../cluster-node/simulator/world.ts';
-import type { Operation } from '../engine/checker/history.ts';
-import type { RegisterInput, RegisterOutput } from '../engine/checker/register.ts';
-import { checkUniqueWrites } from '../engine/checker/unique-writes.ts';
+import type { Operation } from '../engine/drills/checker/history.ts';
+import type { RegisterInput, RegisterOutput } from '../engine/drills/checker/register.ts';
+import { checkUniqueWrites } from '../engine/drills/checker/unique-writes.ts';
 
 /** Throws Violation unless the history is linearizable. */
 export function checkHistory(history: readonly ClientOperation[]): void {

@@ -4,7 +4,7 @@
  */
 import { expect, it } from 'vitest';
 import { between } from '../contract/partitions.ts';
-import { defaultModel } from '../engine/drills/simulator.ts';
+import { defaultModel } from '../engine/drills/library/simulator.ts';
 import { simulateDrill } from './simulate-drill.ts';
 
 const SEEDS = [1, 2, 3];

@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest';
 import { parseDrill } from '../engine/drills/file/drill-file.ts';
 import { judgeAll } from '../engine/drills/file/expectations.ts';
 import { shippedDrills } from '../engine/drills/file/library.ts';
-import { defaultModel } from '../engine/drills/simulator.ts';
+import { defaultModel } from '../engine/drills/library/simulator.ts';
 import { simulateDrill } from './simulate-drill.ts';
 
 vi.setConfig({ testTimeout: 120_000 });

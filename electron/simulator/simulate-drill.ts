@@ -5,7 +5,7 @@ import type { Prediction } from '../contract/drills.ts';
 import { type Drill, parseDrill } from '../engine/drills/file/drill-file.ts';
 import { Moves, RECOVERY_MS, STEP_PATIENCE_MS } from '../engine/drills/file/moves.ts';
 import { Ended, verdictOf } from '../engine/drills/file/verdict.ts';
-import type { ClusterModel, SimulatorRequest } from '../engine/drills/simulator.ts';
+import type { ClusterModel, SimulatorRequest } from '../engine/drills/library/simulator.ts';
 import { Cluster } from './cluster.ts';
 import { START_MS } from './held-faults.ts';
 import { checkHistory } from './history.ts';

@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import { answerColumns, doubtsOf, readChange, type Variant } from '../contract/what-if.ts';
-import { defaultModel } from '../engine/drills/simulator.ts';
-import { compare } from '../engine/what-if/compare.ts';
+import { defaultModel } from '../engine/drills/library/simulator.ts';
+import { compare } from '../engine/drills/what-if/compare.ts';
 import { simulateDrill } from './simulate-drill.ts';
 
 vi.setConfig({ testTimeout: 120_000 });

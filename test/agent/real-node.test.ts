@@ -6,8 +6,13 @@ import type { NodeEvent } from '../../cluster-node/contract/admin.ts';
 import type { FaultOf } from '../../cluster-node/contract/fault.ts';
 import { hostLayout, hostPlace } from '../../cluster-node/contract/host-layout.ts';
 import type { MemberAddress } from '../../cluster-node/contract/node-config.ts';
-import { clientApiLeaf, createAuthority, issue, peerLeaf } from '../../electron/engine/certificates/certificates.ts';
-import { desiredOfHost } from '../../electron/engine/provision/plan/desired.ts';
+import { desiredOfHost } from '../../electron/engine/changes/install/plan/desired.ts';
+import {
+  clientApiLeaf,
+  createAuthority,
+  issue,
+  peerLeaf,
+} from '../../electron/engine/state/certificates/certificates.ts';
 import packageJson from '../../package.json' with { type: 'json' };
 import { nodeBundle } from '../fixtures/built.ts';
 import { freePorts } from '../fixtures/free-ports.ts';

@@ -11,7 +11,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { nodeExitCodes } from '../../cluster-node/contract/exit-codes.ts';
-import { EtcdClient } from '../../electron/engine/etcd/client.ts';
+import { EtcdClient } from '../../electron/engine/hosts/etcd/client.ts';
 import { startSynod } from '../demo/synod.ts';
 import { buildResources, makeStateDir, startEngine, succeeded } from '../engine/engine-under-test.ts';
 import { until } from '../fixtures/until.ts';

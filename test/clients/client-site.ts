@@ -4,7 +4,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'vitest';
 import type { NodeConfig } from '../../cluster-node/contract/node-config.ts';
-import { issue, operatorLeaf } from '../../electron/engine/certificates/certificates.ts';
+import { issue, operatorLeaf } from '../../electron/engine/state/certificates/certificates.ts';
 import { createTestCluster } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';
 import { condaFolder, condaPackages } from '../setup/places.ts';

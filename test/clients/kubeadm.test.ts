@@ -7,10 +7,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { issue, operatorLeaf } from '../../electron/engine/certificates/certificates.ts';
+import { issue, operatorLeaf } from '../../electron/engine/state/certificates/certificates.ts';
 import { createTestCluster } from '../fixtures/test-cluster.ts';
-import { documented, skipWithout, WAIT_MS } from './client-site.ts';
 import { condaFolder } from '../setup/places.ts';
+import { documented, skipWithout, WAIT_MS } from './client-site.ts';
 
 const run = promisify(execFile);
 

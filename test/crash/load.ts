@@ -4,7 +4,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { Random } from '../../cluster-node/basics/random.ts';
-import type { KeyState } from '../../electron/engine/checker/key-value.ts';
+import type { KeyState } from '../../electron/engine/drills/checker/key-value.ts';
 import type { KvClient } from '../fixtures/kv-client.ts';
 import { Recorder } from './recorded-client.ts';
 

@@ -1,8 +1,8 @@
 /** Reads and writes keys through one node and writes down what came out, as the checker wants it. */
 import { status as grpcStatus, type ServiceError } from '@grpc/grpc-js';
 import * as pb from '../../cluster-node/contract/etcd/rpc.ts';
-import type { Operation } from '../../electron/engine/checker/history.ts';
-import type { KeyState, KeyValueInput, KeyValueOutput } from '../../electron/engine/checker/key-value.ts';
+import type { Operation } from '../../electron/engine/drills/checker/history.ts';
+import type { KeyState, KeyValueInput, KeyValueOutput } from '../../electron/engine/drills/checker/key-value.ts';
 import type { KvClient } from '../fixtures/kv-client.ts';
 
 export type KeyValueOperation = Operation<KeyValueInput, KeyValueOutput>;

@@ -6,8 +6,8 @@
 import { createHash } from 'node:crypto';
 import { expect } from 'vitest';
 import { RangeRequest, RangeResponse } from '../../cluster-node/contract/etcd/rpc.ts';
-import { keyValueModel } from '../../electron/engine/checker/key-value.ts';
-import { checkPartitions, type Verdict } from '../../electron/engine/checker/linearizability.ts';
+import { keyValueModel } from '../../electron/engine/drills/checker/key-value.ts';
+import { checkPartitions, type Verdict } from '../../electron/engine/drills/checker/linearizability.ts';
 import { measured } from '../fixtures/measured.ts';
 import type { TestCluster, TestNode } from '../fixtures/test-cluster.ts';
 import { countOf, type Load } from './load.ts';

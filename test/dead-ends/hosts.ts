@@ -4,10 +4,10 @@ import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NewHost } from '../../electron/contract/model.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
-import { labDown, labUp } from '../../electron/engine/lab/lab.ts';
-import { findLabProcesses } from '../../electron/engine/lab/lab-processes.ts';
-import { LAB_HOST_VARIABLE, type LabState, labLayout, writeJson } from '../../electron/engine/lab/lab-state.ts';
-import { signalProcess } from '../../electron/engine/lab/process-identity.ts';
+import { labDown, labUp } from '../../electron/engine/hosts/lab/lab.ts';
+import { findLabProcesses } from '../../electron/engine/hosts/lab/lab-processes.ts';
+import { LAB_HOST_VARIABLE, type LabState, labLayout, writeJson } from '../../electron/engine/hosts/lab/lab-state.ts';
+import { signalProcess } from '../../electron/engine/hosts/lab/process-identity.ts';
 import { freePorts } from '../fixtures/free-ports.ts';
 
 export const HOSTS = ['db1', 'db2', 'db3', 'db4'];

@@ -7,9 +7,9 @@ import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, connect } from 'node:net';
 import { join } from 'node:path';
 import ssh2, { type AuthContext } from 'ssh2';
-import { serveSession } from '../../electron/engine/lab/host-session.ts';
-import { fingerprintOf } from '../../electron/engine/ssh/basics/known-hosts.ts';
-import { newKeyPair } from '../../electron/engine/ssh/keys/key-pair.ts';
+import { serveSession } from '../../electron/engine/hosts/lab/host-session.ts';
+import { fingerprintOf } from '../../electron/engine/hosts/ssh/basics/known-hosts.ts';
+import { newKeyPair } from '../../electron/engine/hosts/ssh/keys/key-pair.ts';
 
 export interface AskingHost {
   readonly port: number;

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { FleetStore } from '../../electron/engine/store/store.ts';
+import { FleetStore } from '../../electron/engine/state/store/store.ts';
 import { noTerminals, synodAtTerminal } from './at-terminal.ts';
 import { root, startSynod } from './synod.ts';
 

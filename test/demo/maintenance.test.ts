@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type { ClusterView } from '../../electron/contract/model.ts';
-import { ownIdentity } from '../../electron/engine/computer/identity.ts';
-import { factsScript, parseFacts } from '../../electron/engine/hosts/facts.ts';
-import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
-import { labLayout } from '../../electron/engine/lab/lab-state.ts';
+import { labRootFor } from '../../electron/engine/hosts/lab/lab-place.ts';
+import { labLayout } from '../../electron/engine/hosts/lab/lab-state.ts';
+import { factsScript, parseFacts } from '../../electron/engine/hosts/registry/facts.ts';
+import { ownIdentity } from '../../electron/engine/state/computer/identity.ts';
 import { until } from '../fixtures/until.ts';
 import { commandsIn } from './synod.ts';
 

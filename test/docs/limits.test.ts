@@ -23,12 +23,12 @@ import { folderSchema } from '../../electron/contract/model.ts';
 import { MAX_PROBES } from '../../electron/engine/drills/file/app-probes.ts';
 import { MAX_LEADER_CHANGES } from '../../electron/engine/drills/file/expectations.ts';
 import { MAX_RATE } from '../../electron/engine/drills/file/load.ts';
-import { MAX_VALUES } from '../../electron/engine/yaml/written.ts';
-import { MAX_FILES, MAX_FOLDER_DEPTH, MAX_INVENTORY_BYTES } from '../../electron/engine/inventory/files.ts';
-import { MAX_ENTRIES, MAX_HOSTS } from '../../electron/engine/inventory/inventory.ts';
-import { MAX_VALUE_CHARACTERS } from '../../electron/engine/inventory/login.ts';
-import { MAX_INCLUDE_DEPTH } from '../../electron/engine/ssh/config/config-files.ts';
-import { MAX_NESTING } from '../../electron/engine/yaml/yaml-tree.ts';
+import { MAX_FILES, MAX_FOLDER_DEPTH, MAX_INVENTORY_BYTES } from '../../electron/engine/hosts/inventory/files.ts';
+import { MAX_ENTRIES, MAX_HOSTS } from '../../electron/engine/hosts/inventory/inventory.ts';
+import { MAX_VALUE_CHARACTERS } from '../../electron/engine/hosts/inventory/login.ts';
+import { MAX_INCLUDE_DEPTH } from '../../electron/engine/hosts/ssh/config/config-files.ts';
+import { MAX_VALUES } from '../../electron/engine/state/yaml/written.ts';
+import { MAX_NESTING } from '../../electron/engine/state/yaml/yaml-tree.ts';
 
 const page = readFileSync(new URL('../../docs/reference/limits.md', import.meta.url), 'utf8');
 const units: Readonly<Record<string, number>> = {

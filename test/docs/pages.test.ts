@@ -54,12 +54,13 @@ it('the map of the engine has all its folders, in the order that the check holds
   const { forbidden } = createRequire(import.meta.url)('../../.dependency-cruiser.cjs') as {
     forbidden: { name: string }[];
   };
-  const order = forbidden.flatMap(({ name }) => /^engine-order: (.+)$/.exec(name)?.[1] ?? []);
+  const within = (part: string) => forbidden.flatMap(({ name }) => name.split(`${part}-order: `)[1] ?? []);
+  const order = within('engine').flatMap((part) => [part, ...within(part)]);
   const map =
-    textOf('ARCHITECTURE.md')
+    textOf('docs/internals/code-map.md')
       .split(/^ {2}engine\/.*$/m)[1]
       ?.split(/^ {2}\S/m)[0] ?? '';
-  expect([...map.matchAll(/^ {4}([a-z-]+)\//gm)].map(([, folder]) => folder)).toEqual(order);
+  expect([...map.matchAll(/^ {4,6}([a-z/-]+)\//gm)].map(([, folder]) => folder)).toEqual(order);
 });
 
 it('decisions are headed by the number of their file', () => {

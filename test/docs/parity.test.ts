@@ -6,7 +6,7 @@ import { faultKinds } from '../../cluster-node/contract/fault-kinds.ts';
 import { accessChangeSchema } from '../../electron/contract/access.ts';
 import { actionSchema } from '../../electron/contract/actions.ts';
 import { contract } from '../../electron/contract/contract.ts';
-import { actionKinds } from '../../electron/engine/actions/registry.ts';
+import { actionKinds } from '../../electron/engine/changes/actions/registry.ts';
 
 const root = join(import.meta.dirname, '../..');
 

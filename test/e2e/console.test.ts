@@ -9,7 +9,7 @@ import type { Browser, Locator } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { clusterTabs } from '../../app/route/route.ts';
 import { AlarmRequest_AlarmAction, AlarmType } from '../../cluster-node/contract/etcd/rpc.ts';
-import type { EtcdClient } from '../../electron/engine/etcd/client.ts';
+import type { EtcdClient } from '../../electron/engine/hosts/etcd/client.ts';
 import { isBuilt, type RunningCommand, startSynod } from '../demo/synod.ts';
 import { expectQuick } from '../fixtures/measured.ts';
 import { axeFindsInBothThemes, type ConsolePage, hasChromium, launchBrowser, openConsole } from './browser.ts';

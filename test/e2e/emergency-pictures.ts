@@ -9,7 +9,7 @@ import { join, resolve } from 'node:path';
 import { Random } from '../../cluster-node/basics/random.ts';
 import { hostPlace } from '../../cluster-node/contract/host-layout.ts';
 import type { Diagnosis } from '../../electron/contract/diagnoses.ts';
-import { clientApiLeaf, issue } from '../../electron/engine/certificates/certificates.ts';
+import { clientApiLeaf, issue } from '../../electron/engine/state/certificates/certificates.ts';
 import { serveConsole } from '../../electron/serve/serve.ts';
 import { Testbed } from '../bench/incidents/testbed.ts';
 import { clientTroubles } from '../bench/incidents/troubles/clients.ts';

@@ -12,8 +12,8 @@ import { readBundle } from '../../electron/contract/bundle.ts';
 import type { Incident, Note } from '../../electron/contract/incidents.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
-import { labDown } from '../../electron/engine/lab/lab.ts';
-import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
+import { labDown } from '../../electron/engine/hosts/lab/lab.ts';
+import { labRootFor } from '../../electron/engine/hosts/lab/lab-place.ts';
 import { isBuilt, type RunningCommand, startSynod } from '../demo/synod.ts';
 import {
   buildResources,

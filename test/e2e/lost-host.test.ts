@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hostPlace } from '../../cluster-node/contract/host-layout.ts';
-import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
-import { labLayout } from '../../electron/engine/lab/lab-state.ts';
+import { labRootFor } from '../../electron/engine/hosts/lab/lab-place.ts';
+import { labLayout } from '../../electron/engine/hosts/lab/lab-state.ts';
 import { isBuilt } from '../demo/synod.ts';
 import {
   buildResources,

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { EngineResources } from '../../electron/engine/engine.ts';
-import { EtcdClient } from '../../electron/engine/etcd/client.ts';
+import { EtcdClient } from '../../electron/engine/hosts/etcd/client.ts';
 import { isBuilt } from '../demo/synod.ts';
 import { buildResources, withSmallRuntime } from '../engine/engine-under-test.ts';
 import { type Console, Consoles } from '../engine/two-consoles.ts';

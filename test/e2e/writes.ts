@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import type { TlsFiles } from '../../electron/cli/demo/endpoints.ts';
 import { Writer } from '../../electron/cli/demo/writer.ts';
-import { EtcdClient } from '../../electron/engine/etcd/client.ts';
+import { EtcdClient } from '../../electron/engine/hosts/etcd/client.ts';
 
 export interface Writes {
   readonly acknowledged: () => number;

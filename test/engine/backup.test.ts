@@ -8,7 +8,7 @@ import { DemoCluster } from '../../electron/cli/demo/endpoints.ts';
 import { Writer } from '../../electron/cli/demo/writer.ts';
 import type { BackupContent } from '../../electron/contract/backup.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
-import { EtcdClient } from '../../electron/engine/etcd/client.ts';
+import { EtcdClient } from '../../electron/engine/hosts/etcd/client.ts';
 import { ETCDCTL, hasEtcdctl } from '../etcd/real-etcd.ts';
 import { slowTimeouts } from '../fixtures/light.ts';
 import {

@@ -1,6 +1,6 @@
 /** What a client has of a cluster: endpoints and copies of three files. */
 import { readFileSync } from 'node:fs';
-import { EtcdClient } from '../../electron/engine/etcd/client.ts';
+import { EtcdClient } from '../../electron/engine/hosts/etcd/client.ts';
 import type { Client } from './engine-under-test.ts';
 
 type Access = (input: { clusterId: string }) => Promise<Awaited<ReturnType<Client['clusters']['access']>>>;

@@ -4,7 +4,7 @@ import { expect, onTestFinished } from 'vitest';
 import type { DrillOrder, DrillReport } from '../../electron/contract/drills.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
-import { holdingFaults } from '../../electron/engine/status/observed-cluster.ts';
+import { holdingFaults } from '../../electron/engine/monitoring/status/observed-cluster.ts';
 import { buildNodeBundle, type Sabotage } from '../fixtures/node-bundle.ts';
 import { until } from '../fixtures/until.ts';
 import {

@@ -3,8 +3,8 @@ import { existsSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { hostPlace } from '../../cluster-node/contract/host-layout.ts';
 import type { ClusterView, NodeView } from '../../electron/contract/model.ts';
-import { ClusterKeys } from '../../electron/engine/certificates/cluster-keys.ts';
-import { asFounder } from '../../electron/engine/store/records.ts';
+import { ClusterKeys } from '../../electron/engine/state/certificates/cluster-keys.ts';
+import { asFounder } from '../../electron/engine/state/store/records.ts';
 
 const YEAR_MS = 366 * 86_400_000;
 

@@ -18,11 +18,11 @@ import {
   type SettingName,
 } from '../../cluster-node/contract/fault-kinds.ts';
 import { hostPlace, nodeLayout } from '../../cluster-node/contract/host-layout.ts';
-import { identify, signalProcess } from '../../cluster-node/supervisor/process-identity.ts';
 import { findPause } from '../../cluster-node/supervisor/pause-holder.ts';
+import { identify, signalProcess } from '../../cluster-node/supervisor/process-identity.ts';
 import { findNode } from '../../cluster-node/supervisor/run-records.ts';
 import { bareNumber, bareUnit } from '../../electron/contract/fault-forms.ts';
-import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
+import { labRootFor } from '../../electron/engine/hosts/lab/lab-place.ts';
 import { crashSeed, eventually, PATIENCE_MS } from '../crash/patience.ts';
 import { measured } from '../fixtures/measured.ts';
 import { DrilledCluster, drillOf } from './drilled-cluster.ts';

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { Fault } from '../../cluster-node/contract/fault.ts';
 import { type Action, actionSchema } from '../../electron/contract/actions.ts';
-import { isolate } from '../../electron/contract/partitions.ts';
 import type { ClusterView, NodeView } from '../../electron/contract/model.ts';
-import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
+import { isolate } from '../../electron/contract/partitions.ts';
+import { labRootFor } from '../../electron/engine/hosts/lab/lab-place.ts';
 import { until } from '../fixtures/until.ts';
 import {
   buildResources,

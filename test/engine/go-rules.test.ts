@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import tls from 'node:tls';
 import { afterAll, expect, it } from 'vitest';
-import { issuerAmong, issueUnder } from '../../electron/engine/certificates/issuer.ts';
+import { issuerAmong, issueUnder } from '../../electron/engine/state/certificates/issuer.ts';
 import { AS_AUTHORITY, Company } from '../fixtures/company-ca.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'synod-go-'));

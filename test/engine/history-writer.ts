@@ -4,8 +4,8 @@
  */
 import { appendFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { Frame } from '../../electron/engine/telemetry/rings/frame.ts';
-import { HistoryStore } from '../../electron/engine/telemetry/store/history-store.ts';
+import { Frame } from '../../electron/engine/monitoring/telemetry/rings/frame.ts';
+import { HistoryStore } from '../../electron/engine/monitoring/telemetry/store/history-store.ts';
 import { dist } from '../fixtures/built.ts';
 import { until } from '../fixtures/until.ts';
 

@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { HistoryQuestion } from '../../electron/contract/history.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
-import { HistoryFile } from '../../electron/engine/telemetry/store/history-file.ts';
+import { HistoryFile } from '../../electron/engine/monitoring/telemetry/store/history-file.ts';
 import { slowTimeouts } from '../fixtures/light.ts';
 import { until } from '../fixtures/until.ts';
 import {

@@ -5,11 +5,16 @@ import { readFile } from 'node:fs/promises';
 import net from 'node:net';
 import { pipeline } from 'node:stream';
 import type { Connection, Server } from 'ssh2';
-import { startEmbeddedHost } from '../../electron/engine/lab/embedded-host.ts';
-import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
-import { findLabProcesses } from '../../electron/engine/lab/lab-processes.ts';
-import { LAB_HOST_VARIABLE, LAB_ROOT_VARIABLE, labLayout, readLabState } from '../../electron/engine/lab/lab-state.ts';
-import { signalProcess } from '../../electron/engine/lab/process-identity.ts';
+import { startEmbeddedHost } from '../../electron/engine/hosts/lab/embedded-host.ts';
+import { labRootFor } from '../../electron/engine/hosts/lab/lab-place.ts';
+import { findLabProcesses } from '../../electron/engine/hosts/lab/lab-processes.ts';
+import {
+  LAB_HOST_VARIABLE,
+  LAB_ROOT_VARIABLE,
+  labLayout,
+  readLabState,
+} from '../../electron/engine/hosts/lab/lab-state.ts';
+import { signalProcess } from '../../electron/engine/hosts/lab/process-identity.ts';
 import { until } from '../fixtures/until.ts';
 
 export class LabAddresses {

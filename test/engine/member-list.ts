@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { json } from 'node:stream/consumers';
-import type { AccessFiles } from '../../electron/engine/certificates/cluster-keys.ts';
-import { EtcdClient } from '../../electron/engine/etcd/client.ts';
+import { EtcdClient } from '../../electron/engine/hosts/etcd/client.ts';
+import type { AccessFiles } from '../../electron/engine/state/certificates/cluster-keys.ts';
 import type { EngineUnderTest } from './engine-under-test.ts';
 
 /** The members as a client of the JSON gateway gets them, if the node's certificate has the name `servername`. */

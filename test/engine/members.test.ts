@@ -9,7 +9,7 @@ import { DemoCluster } from '../../electron/cli/demo/endpoints.ts';
 import type { MembersChange } from '../../electron/contract/members.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
-import { FleetStore } from '../../electron/engine/store/store.ts';
+import { FleetStore } from '../../electron/engine/state/store/store.ts';
 import { expectShortGap } from '../fixtures/measured.ts';
 import {
   buildResources,

@@ -8,9 +8,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DemoCluster } from '../../electron/cli/demo/endpoints.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
-import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
-import { endLabProcesses } from '../../electron/engine/lab/lab-processes.ts';
-import { labLayout, readLabState } from '../../electron/engine/lab/lab-state.ts';
+import { labRootFor } from '../../electron/engine/hosts/lab/lab-place.ts';
+import { endLabProcesses } from '../../electron/engine/hosts/lab/lab-processes.ts';
+import { labLayout, readLabState } from '../../electron/engine/hosts/lab/lab-state.ts';
 import { slowTimeouts } from '../fixtures/light.ts';
 import { expectShortGap } from '../fixtures/measured.ts';
 import {

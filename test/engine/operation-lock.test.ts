@@ -4,8 +4,8 @@
  */
 import { readdirSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { ownerIn } from '../../electron/engine/changes/record/lock-file.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
-import { ownerIn } from '../../electron/engine/provision/record/lock-file.ts';
 import { until } from '../fixtures/until.ts';
 import { buildResources, ended, snapshotWhere, succeeded, withSmallRuntime } from './engine-under-test.ts';
 import { killAtStep, pauseAtStep } from './kill-engine.ts';

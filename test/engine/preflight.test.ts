@@ -4,8 +4,8 @@ import { readdirSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { labUp } from '../../electron/engine/lab/lab.ts';
-import type { LabState } from '../../electron/engine/lab/lab-state.ts';
+import { labUp } from '../../electron/engine/hosts/lab/lab.ts';
+import type { LabState } from '../../electron/engine/hosts/lab/lab-state.ts';
 import {
   buildResources,
   cleanUp,

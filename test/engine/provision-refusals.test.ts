@@ -10,9 +10,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { HostView, NewHost } from '../../electron/contract/model.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
-import { labUp } from '../../electron/engine/lab/lab.ts';
-import type { LabState } from '../../electron/engine/lab/lab-state.ts';
-import { newKeyPair } from '../../electron/engine/ssh/keys/key-pair.ts';
+import { labUp } from '../../electron/engine/hosts/lab/lab.ts';
+import type { LabState } from '../../electron/engine/hosts/lab/lab-state.ts';
+import { newKeyPair } from '../../electron/engine/hosts/ssh/keys/key-pair.ts';
 import { slowTimeouts } from '../fixtures/light.ts';
 import { failedChecks } from '../fixtures/measured.ts';
 import {

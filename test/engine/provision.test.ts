@@ -4,8 +4,8 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { FleetSnapshot } from '../../electron/contract/fleet.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
-import { EtcdClient } from '../../electron/engine/etcd/client.ts';
-import { labStatus } from '../../electron/engine/lab/lab.ts';
+import { EtcdClient } from '../../electron/engine/hosts/etcd/client.ts';
+import { labStatus } from '../../electron/engine/hosts/lab/lab.ts';
 import { slowTimeouts } from '../fixtures/light.ts';
 import {
   buildResources,

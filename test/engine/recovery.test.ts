@@ -15,11 +15,11 @@ import { KEY_PREFIX, Writer } from '../../electron/cli/demo/writer.ts';
 import { waysOut } from '../../electron/cli/stopped.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
-import { labUp } from '../../electron/engine/lab/lab.ts';
-import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
-import type { LabState } from '../../electron/engine/lab/lab-state.ts';
+import { labUp } from '../../electron/engine/hosts/lab/lab.ts';
+import { labRootFor } from '../../electron/engine/hosts/lab/lab-place.ts';
+import type { LabState } from '../../electron/engine/hosts/lab/lab-state.ts';
 import { slowTimeouts } from '../fixtures/light.ts';
-import { releasedBundle, hasReleased, COMMIT_OF } from '../fixtures/released-bundle.ts';
+import { COMMIT_OF, hasReleased, releasedBundle } from '../fixtures/released-bundle.ts';
 import { until } from '../fixtures/until.ts';
 import {
   buildResources,

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { PutRequest } from '../../cluster-node/contract/etcd/rpc.ts';
 import type { RestoreSource } from '../../electron/contract/restore.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
-import { EtcdClient } from '../../electron/engine/etcd/client.ts';
+import { EtcdClient } from '../../electron/engine/hosts/etcd/client.ts';
 import { slowTimeouts } from '../fixtures/light.ts';
 import { until } from '../fixtures/until.ts';
 import {

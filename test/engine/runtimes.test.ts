@@ -17,8 +17,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { create } from 'tar';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { hostRuntimes } from '../../electron/engine/computer/host-runtime.ts';
-import { Runtimes } from '../../electron/engine/provision/apply/runtimes.ts';
+import { Runtimes } from '../../electron/engine/changes/install/host/runtimes.ts';
+import { hostRuntimes } from '../../electron/engine/state/computer/host-runtime.ts';
 import { root } from '../fixtures/built.ts';
 
 const PROGRAM = 'the real one';

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { HostView, NewHost } from '../../electron/contract/model.ts';
 import type { EngineOptions, EngineResources } from '../../electron/engine/engine.ts';
-import { labDown, labUp } from '../../electron/engine/lab/lab.ts';
-import type { LabState } from '../../electron/engine/lab/lab-state.ts';
+import { labDown, labUp } from '../../electron/engine/hosts/lab/lab.ts';
+import type { LabState } from '../../electron/engine/hosts/lab/lab-state.ts';
 import { slowTimeouts } from '../fixtures/light.ts';
 import { type Client, type EngineUnderTest, makeStateDir, startEngine } from './engine-under-test.ts';
 

@@ -5,8 +5,8 @@ import https from 'node:https';
 import { createInterface } from 'node:readline';
 import { frame } from '../../cluster-node/api/grpc-frame.ts';
 import { gatewayCalls } from '../../cluster-node/api/plain/gateway-calls.ts';
-import { messagesIn } from '../../electron/engine/etcd/message-splitter.ts';
-import type { EtcdEndpoint } from '../../electron/engine/etcd/open-session.ts';
+import { messagesIn } from '../../electron/engine/hosts/etcd/message-splitter.ts';
+import type { EtcdEndpoint } from '../../electron/engine/hosts/etcd/open-session.ts';
 
 export type Way = 'grpc' | 'json';
 export type Json = Record<string, unknown>;

@@ -11,7 +11,7 @@ import {
   createAuthority,
   issue,
   operatorLeaf,
-} from '../../electron/engine/certificates/certificates.ts';
+} from '../../electron/engine/state/certificates/certificates.ts';
 import { SingleMachinePort } from './single-machine-port.ts';
 
 const closing: (() => unknown)[] = [];

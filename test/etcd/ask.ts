@@ -1,7 +1,7 @@
 /** One random request to one endpoint, with an answer that can be compared. */
 import * as pb from '../../cluster-node/contract/etcd/rpc.ts';
-import { EtcdCallError } from '../../electron/engine/etcd/call-error.ts';
-import type { GrpcChannel } from '../../electron/engine/etcd/grpc-channel.ts';
+import { EtcdCallError } from '../../electron/engine/hosts/etcd/call-error.ts';
+import type { GrpcChannel } from '../../electron/engine/hosts/etcd/grpc-channel.ts';
 import type { AnyRequest } from './random-requests.ts';
 
 export type Answer = { header: pb.ResponseHeader | undefined } | string;

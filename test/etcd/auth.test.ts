@@ -13,8 +13,8 @@ import { adminContentOf, etcdAuthOf } from '../../cluster-node/machine/admin/etc
 import { encodeCommand } from '../../cluster-node/machine/command.ts';
 import { KeyValueMachine } from '../../cluster-node/machine/machine.ts';
 import { shownValue } from '../../cluster-node/runtime/admin/shown-value.ts';
-import { EtcdClient } from '../../electron/engine/etcd/client.ts';
-import { GrpcChannel } from '../../electron/engine/etcd/grpc-channel.ts';
+import { EtcdClient } from '../../electron/engine/hosts/etcd/client.ts';
+import { GrpcChannel } from '../../electron/engine/hosts/etcd/grpc-channel.ts';
 import { AnyClient, base64, enableAuth, type Json } from './any-call.ts';
 import { SingleMachinePort } from './single-machine-port.ts';
 

@@ -12,7 +12,7 @@ import {
 } from '../../cluster-node/api/client-server.ts';
 import { frame } from '../../cluster-node/api/grpc-frame.ts';
 import { PutRequest, RangeRequest, RangeResponse, TxnRequest } from '../../cluster-node/contract/etcd/rpc.ts';
-import { clientApiLeaf, createAuthority, issue } from '../../electron/engine/certificates/certificates.ts';
+import { clientApiLeaf, createAuthority, issue } from '../../electron/engine/state/certificates/certificates.ts';
 import { clientOf, creation, keepAlive, watch } from '../fixtures/conversation.ts';
 import { until } from '../fixtures/until.ts';
 import { SingleMachinePort } from './single-machine-port.ts';

@@ -10,7 +10,12 @@ import { nodeFaultSchema } from '../../cluster-node/contract/fault.ts';
 import { LinkFilter } from '../../cluster-node/peer/link-filter.ts';
 import { NodeFaults } from '../../cluster-node/runtime/faults/node-faults.ts';
 import { DiskGate } from '../../cluster-node/storage/disk-gate.ts';
-import { clientApiLeaf, createAuthority, issue, userLeaf } from '../../electron/engine/certificates/certificates.ts';
+import {
+  clientApiLeaf,
+  createAuthority,
+  issue,
+  userLeaf,
+} from '../../electron/engine/state/certificates/certificates.ts';
 import { until } from '../fixtures/until.ts';
 import { base64 } from './any-call.ts';
 import { SingleMachinePort } from './single-machine-port.ts';

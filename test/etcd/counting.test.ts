@@ -15,7 +15,7 @@ import {
   issue,
   type KeyPair,
   userLeaf,
-} from '../../electron/engine/certificates/certificates.ts';
+} from '../../electron/engine/state/certificates/certificates.ts';
 import { until } from '../fixtures/until.ts';
 import { AnyClient, base64, enableAuth } from './any-call.ts';
 import { SingleMachinePort } from './single-machine-port.ts';

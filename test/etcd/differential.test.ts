@@ -1,9 +1,9 @@
 /** The same random requests to a real etcd and to us: the answers must be the same but for ids and terms. */
 import { afterEach, expect, test } from 'vitest';
 import { createClientServer } from '../../cluster-node/api/client-server.ts';
-import { issue, operatorLeaf } from '../../electron/engine/certificates/certificates.ts';
-import { GrpcChannel } from '../../electron/engine/etcd/grpc-channel.ts';
-import type { EtcdEndpoint } from '../../electron/engine/etcd/open-session.ts';
+import { GrpcChannel } from '../../electron/engine/hosts/etcd/grpc-channel.ts';
+import type { EtcdEndpoint } from '../../electron/engine/hosts/etcd/open-session.ts';
+import { issue, operatorLeaf } from '../../electron/engine/state/certificates/certificates.ts';
 import { createTestCluster } from '../fixtures/test-cluster.ts';
 import { AnyClient, type Json, type Way } from './any-call.ts';
 import { ask, print } from './ask.ts';

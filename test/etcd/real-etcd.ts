@@ -3,9 +3,9 @@ import { execFileSync, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { EtcdClient } from '../../electron/engine/etcd/client.ts';
-import { etcdFolder } from '../setup/places.ts';
+import { EtcdClient } from '../../electron/engine/hosts/etcd/client.ts';
 import { freePorts } from '../fixtures/free-ports.ts';
+import { etcdFolder } from '../setup/places.ts';
 
 export const ETCD = path.join(etcdFolder, 'etcd');
 export const ETCDCTL = '/usr/bin/etcdctl';

@@ -4,7 +4,7 @@ import { type ClientBounds, createClientServer, defaultClientBounds } from '../.
 import { CROWD } from '../../cluster-node/api/held-events.ts';
 import { Event } from '../../cluster-node/contract/etcd/kv.ts';
 import * as pb from '../../cluster-node/contract/etcd/rpc.ts';
-import { GrpcChannel } from '../../electron/engine/etcd/grpc-channel.ts';
+import { GrpcChannel } from '../../electron/engine/hosts/etcd/grpc-channel.ts';
 import { type Conversation, clientOf, creation, keepAlive, watch } from '../fixtures/conversation.ts';
 import { until } from '../fixtures/until.ts';
 import { ask } from './ask.ts';

@@ -1,7 +1,7 @@
 /** What a preflight says of real firewalls: ufw, firewalld and rules of iptables' own, on, off and as a login without rights sees them. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { firewallItem } from '../../electron/engine/preflight/pure/system-items.ts';
-import { parseProbe, probeScript } from '../../electron/engine/preflight/probes/probe.ts';
+import { parseProbe, probeScript } from '../../electron/engine/changes/preflight/probes/probe.ts';
+import { firewallItem } from '../../electron/engine/changes/preflight/pure/system-items.ts';
 import type { LabHost } from '../lab/host.ts';
 import { type Lab, startLab } from '../lab/lab.ts';
 import { labObstacle } from '../lab/obstacle.ts';

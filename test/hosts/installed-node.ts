@@ -7,8 +7,13 @@ import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type HostPlace, type NodePlace, nodeLayout, SYSTEM_USER } from '../../cluster-node/contract/host-layout.ts';
 import type { MemberAddress } from '../../cluster-node/contract/node-config.ts';
-import { clientApiLeaf, createAuthority, issue, peerLeaf } from '../../electron/engine/certificates/certificates.ts';
-import { unitOf } from '../../electron/engine/provision/plan/unit.ts';
+import { unitOf } from '../../electron/engine/changes/install/plan/unit.ts';
+import {
+  clientApiLeaf,
+  createAuthority,
+  issue,
+  peerLeaf,
+} from '../../electron/engine/state/certificates/certificates.ts';
 import { AgentClient } from '../agent/agent-client.ts';
 import { nodeBundle } from '../fixtures/built.ts';
 import { until } from '../fixtures/until.ts';

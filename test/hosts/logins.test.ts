@@ -1,8 +1,8 @@
 /** Logins as hosts have them: sudo-rs in place of sudo, csh and fish as shells, and logins that are let in and run nothing. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { elevated, findRights, tryPassword } from '../../electron/engine/ssh/elevation.ts';
-import { SshPool } from '../../electron/engine/ssh/pool.ts';
-import { sh } from '../../electron/engine/ssh/basics/shell-command.ts';
+import { sh } from '../../electron/engine/hosts/ssh/basics/shell-command.ts';
+import { elevated, findRights, tryPassword } from '../../electron/engine/hosts/ssh/elevation.ts';
+import { SshPool } from '../../electron/engine/hosts/ssh/pool.ts';
 import { PASSWORD } from '../lab/host-options.ts';
 import { type Lab, startLab } from '../lab/lab.ts';
 import { labObstacle } from '../lab/obstacle.ts';

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { limitMs } from '../../electron/engine/failures/limits.ts';
+import { limitMs } from '../../electron/engine/state/failures/limits.ts';
 import { type EngineUnderTest, makeStateDir, startEngine, succeeded } from '../engine/engine-under-test.ts';
 import { slowTimeouts } from '../fixtures/light.ts';
 import { type Lab, startLab } from '../lab/lab.ts';

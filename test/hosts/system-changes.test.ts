@@ -9,7 +9,7 @@ import { Random } from '../../cluster-node/basics/random.ts';
 import type { MembersChange } from '../../electron/contract/members.ts';
 import type { NodeView } from '../../electron/contract/model.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
-import { EtcdClient } from '../../electron/engine/etcd/client.ts';
+import { EtcdClient } from '../../electron/engine/hosts/etcd/client.ts';
 import { crashSeed } from '../crash/patience.ts';
 import {
   confirmNameOf,

@@ -1,9 +1,9 @@
 /** An upload and other commands on one connection, over a line whose router holds many seconds of data. */
 import { randomBytes } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { sh } from '../../electron/engine/ssh/basics/shell-command.ts';
-import { SshPool } from '../../electron/engine/ssh/pool.ts';
-import { upload } from '../../electron/engine/ssh/upload.ts';
+import { sh } from '../../electron/engine/hosts/ssh/basics/shell-command.ts';
+import { SshPool } from '../../electron/engine/hosts/ssh/pool.ts';
+import { upload } from '../../electron/engine/hosts/ssh/upload.ts';
 import { until } from '../fixtures/until.ts';
 import { type Lab, startLab } from '../lab/lab.ts';
 import { labObstacle } from '../lab/obstacle.ts';

@@ -8,7 +8,12 @@ import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
-import { identify, isAlive, type ProcessIdentity, signalProcess } from '../../electron/engine/lab/process-identity.ts';
+import {
+  identify,
+  isAlive,
+  type ProcessIdentity,
+  signalProcess,
+} from '../../electron/engine/hosts/lab/process-identity.ts';
 import { until } from '../fixtures/until.ts';
 import { attempt, type Command, type CommandOptions, run } from './command.ts';
 import { labFolder } from './lab-state.ts';

@@ -1,7 +1,7 @@
 /** One host of a lab: how tests log in, look inside, and take its power. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { identify, isAlive, type ProcessIdentity } from '../../electron/engine/lab/process-identity.ts';
+import { identify, isAlive, type ProcessIdentity } from '../../electron/engine/hosts/lab/process-identity.ts';
 import { until } from '../fixtures/until.ts';
 import { HostCgroup } from './cgroups.ts';
 import { attempt, type Command, type CommandOptions, type CommandResult, run } from './command.ts';

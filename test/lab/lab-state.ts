@@ -1,7 +1,7 @@
 /** What is known of a lab that is up, kept in its folder so that a person and later commands find it. */
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ProcessIdentity } from '../../electron/engine/lab/process-identity.ts';
+import type { ProcessIdentity } from '../../electron/engine/hosts/lab/process-identity.ts';
 import type { HostOptions } from './host-options.ts';
 
 export interface HostState {

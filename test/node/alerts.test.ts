@@ -8,7 +8,7 @@ import { SEND_WITHIN_MS } from '../../cluster-node/contract/alerts.ts';
 import { dutiesText } from '../../cluster-node/contract/duties.ts';
 import { REPORT_PROTOCOL } from '../../cluster-node/contract/probes.ts';
 import { isolate } from '../../electron/contract/partitions.ts';
-import { issue, operatorLeaf } from '../../electron/engine/certificates/certificates.ts';
+import { issue, operatorLeaf } from '../../electron/engine/state/certificates/certificates.ts';
 import { hasReceivers, MAIL_LOGIN, startReceivers } from '../fixtures/alert-receivers.ts';
 import { createTestCluster } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';

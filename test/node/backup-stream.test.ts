@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { nodeExitCodes } from '../../cluster-node/contract/exit-codes.ts';
 import { snapshotSizeIn } from '../../cluster-node/contract/snapshot-preamble.ts';
-import { readBackup } from '../../electron/engine/backup/backup-file.ts';
-import { takeBackup } from '../../electron/engine/backup/take-backup.ts';
-import { issue, operatorLeaf } from '../../electron/engine/certificates/certificates.ts';
-import { EtcdClient } from '../../electron/engine/etcd/client.ts';
-import { asFounder, endpointOf } from '../../electron/engine/store/records.ts';
+import { readBackup } from '../../electron/engine/changes/backup/backup-file.ts';
+import { takeBackup } from '../../electron/engine/changes/backup/take-backup.ts';
+import { EtcdClient } from '../../electron/engine/hosts/etcd/client.ts';
+import { issue, operatorLeaf } from '../../electron/engine/state/certificates/certificates.ts';
+import { asFounder, endpointOf } from '../../electron/engine/state/store/records.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../fixtures/test-cluster.ts';
 
 let clusters: TestCluster[] = [];

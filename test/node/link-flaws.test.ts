@@ -5,9 +5,9 @@ import { afterEach, beforeAll, expect, test } from 'vitest';
 import type { LinkFlaw } from '../../cluster-node/contract/recording.ts';
 import { encodeFrame, type Frame, type Hello, PEER_PROTOCOL_VERSION } from '../../cluster-node/peer/codec.ts';
 import { OutboundLink } from '../../cluster-node/peer/outbound-link.ts';
-import { ToldLength } from '../../cluster-node/peer/told-length.ts';
 import { smallPacketsPass } from '../../cluster-node/peer/small-packets.ts';
-import { createAuthority, issue, peerLeaf } from '../../electron/engine/certificates/certificates.ts';
+import { ToldLength } from '../../cluster-node/peer/told-length.ts';
+import { createAuthority, issue, peerLeaf } from '../../electron/engine/state/certificates/certificates.ts';
 
 const host = '127.0.0.1';
 const YEAR_MS = 365 * 86_400_000;

@@ -5,7 +5,7 @@ import { afterEach, expect, test } from 'vitest';
 import { encodeFrame, type Hello, PEER_PROTOCOL_VERSION } from '../../cluster-node/peer/codec.ts';
 import { OutboundLink } from '../../cluster-node/peer/outbound-link.ts';
 import { ToldLength } from '../../cluster-node/peer/told-length.ts';
-import { createAuthority, issue, peerLeaf } from '../../electron/engine/certificates/certificates.ts';
+import { createAuthority, issue, peerLeaf } from '../../electron/engine/state/certificates/certificates.ts';
 
 const servers: Server[] = [];
 afterEach(() => {

@@ -7,7 +7,7 @@ import { decodeFrame, encodeFrame, type Hello, PEER_PROTOCOL_VERSION } from '../
 import { FrameSplitter } from '../../cluster-node/peer/frame-splitter.ts';
 import type { PeerTls } from '../../cluster-node/peer/identity.ts';
 import { InboundServer } from '../../cluster-node/peer/inbound-server.ts';
-import { createAuthority, issue, peerLeaf } from '../../electron/engine/certificates/certificates.ts';
+import { createAuthority, issue, peerLeaf } from '../../electron/engine/state/certificates/certificates.ts';
 import { freePorts } from '../fixtures/free-ports.ts';
 import { until } from '../fixtures/until.ts';
 

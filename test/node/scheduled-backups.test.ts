@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { backupName } from '../../cluster-node/contract/backups.ts';
 import { dutiesText } from '../../cluster-node/contract/duties.ts';
-import { decrypt, encryptingTo } from '../../electron/engine/backup/age.ts';
-import { readBackup } from '../../electron/engine/backup/backup-file.ts';
+import { decrypt, encryptingTo } from '../../electron/engine/changes/backup/age.ts';
+import { readBackup } from '../../electron/engine/changes/backup/backup-file.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';
 

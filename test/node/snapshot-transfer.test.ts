@@ -8,7 +8,7 @@ import type { PeerTls } from '../../cluster-node/peer/identity.ts';
 import { InboundServer } from '../../cluster-node/peer/inbound-server.ts';
 import { fetchSnapshot, SnapshotFetchError, type SnapshotSink } from '../../cluster-node/peer/snapshot-client.ts';
 import { type SnapshotFile, serveSnapshot } from '../../cluster-node/peer/snapshot-server.ts';
-import { createAuthority, issue, peerLeaf } from '../../electron/engine/certificates/certificates.ts';
+import { createAuthority, issue, peerLeaf } from '../../electron/engine/state/certificates/certificates.ts';
 import { freePorts } from '../fixtures/free-ports.ts';
 
 vi.setConfig({ testTimeout: 30_000 });

@@ -18,7 +18,7 @@ import {
   type KeyPair,
   operatorLeaf,
   peerLeaf,
-} from '../../electron/engine/certificates/certificates.ts';
+} from '../../electron/engine/state/certificates/certificates.ts';
 import { expectQuick } from '../fixtures/measured.ts';
 import { createTestCluster, type TestCluster } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';

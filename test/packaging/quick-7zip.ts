@@ -4,7 +4,7 @@
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findProgram } from '../../electron/engine/computer/programs.ts';
+import { findProgram } from '../../electron/engine/state/computer/programs.ts';
 
 /** Returns a PATH in which `7zz` does that. */
 export function pathWithQuick7zip(folder: string): string {

@@ -5,7 +5,7 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { HOST_RUNTIME_VERSION } from '../../electron/engine/computer/host-runtime.ts';
+import { HOST_RUNTIME_VERSION } from '../../electron/engine/state/computer/host-runtime.ts';
 import { type Computer, installPackage } from './computer.ts';
 
 const ROOT = '/var/tmp/synod-wine';

@@ -18,7 +18,7 @@ import { readBirth } from '../../cluster-node/storage/birth.ts';
 import { parseKnownDisks, parseQuarantine } from '../../cluster-node/storage/notes.ts';
 import { refuseSuperseded, SupersededError } from '../../cluster-node/storage/superseded.ts';
 import { readDowntime } from '../../cluster-node/supervisor/downtime-note.ts';
-import { ownerIn } from '../../electron/engine/provision/record/lock-file.ts';
+import { ownerIn } from '../../electron/engine/changes/record/lock-file.ts';
 
 const AT = 1_798_442_248_377;
 const folder = mkdtempSync(join(tmpdir(), 'sy-notes-'));

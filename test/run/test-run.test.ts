@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
-import { identify } from '../../electron/engine/lab/process-identity.ts';
+import { identify } from '../../electron/engine/hosts/lab/process-identity.ts';
 import { root } from '../fixtures/built.ts';
 import { ALLOW_SKIPS } from './skips.ts';
 

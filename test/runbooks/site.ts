@@ -5,10 +5,10 @@
 import { execFile, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join, resolve as resolvePath } from 'node:path';
-import { EtcdClient } from '../../electron/engine/etcd/client.ts';
-import { labStatus } from '../../electron/engine/lab/lab.ts';
-import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
-import type { LabState } from '../../electron/engine/lab/lab-state.ts';
+import { EtcdClient } from '../../electron/engine/hosts/etcd/client.ts';
+import { labStatus } from '../../electron/engine/hosts/lab/lab.ts';
+import { labRootFor } from '../../electron/engine/hosts/lab/lab-place.ts';
+import type { LabState } from '../../electron/engine/hosts/lab/lab-state.ts';
 import { type RunningCommand, startSynod } from '../demo/synod.ts';
 import { cleanUp, makeStateDir } from '../engine/engine-under-test.ts';
 import { LabAddresses } from '../engine/lab-addresses.ts';

@@ -10,14 +10,19 @@ import { recordedSampleSchema } from '../../cluster-node/contract/recording.ts';
 import type { NodeSample } from '../../cluster-node/contract/sample.ts';
 import { probeFigure, type ServingReport, servingFigures } from '../../cluster-node/contract/serving.ts';
 import { type ConditionName, conditionNames, conditions, judge } from '../../cluster-node/judgement/judge.ts';
-import { isAlerted } from '../../electron/engine/alerts/rules.ts';
-import { node as recordingOf } from '../../electron/engine/causes/pure/records-under-test.ts';
-import type { NodeMoment } from '../../electron/engine/incidents/pure/node-player.ts';
-import { recordedEvidence } from '../../electron/engine/incidents/pure/recorded-evidence.ts';
-import { clusterStatusOf } from '../../electron/engine/status/cluster-status.ts';
-import type { NodeObservation, ObservedCluster } from '../../electron/engine/status/observed-cluster.ts';
-import { type Change, faultExample, NOW, observedExample } from '../../electron/engine/status/observed-example.ts';
-import { verdictOf } from '../../electron/engine/status/verdict.ts';
+import { isAlerted } from '../../electron/engine/changes/alerts/rules.ts';
+import { node as recordingOf } from '../../electron/engine/incidents/causes/pure/records-under-test.ts';
+import type { NodeMoment } from '../../electron/engine/incidents/tracking/pure/node-player.ts';
+import { recordedEvidence } from '../../electron/engine/incidents/tracking/pure/recorded-evidence.ts';
+import { clusterStatusOf } from '../../electron/engine/monitoring/status/cluster-status.ts';
+import type { NodeObservation, ObservedCluster } from '../../electron/engine/monitoring/status/observed-cluster.ts';
+import {
+  type Change,
+  faultExample,
+  NOW,
+  observedExample,
+} from '../../electron/engine/monitoring/status/observed-example.ts';
+import { verdictOf } from '../../electron/engine/monitoring/status/verdict.ts';
 
 interface Example {
   /** The differences of the three nodes from healthy ones. The first leads. */

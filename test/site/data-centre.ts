@@ -3,7 +3,7 @@ import { type ChildProcess, execFile, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { shellQuote } from '../../electron/engine/ssh/basics/shell-command.ts';
+import { shellQuote } from '../../electron/engine/hosts/ssh/basics/shell-command.ts';
 import { makeStateDir } from '../engine/engine-under-test.ts';
 import { root, synodArguments, testProgram } from '../fixtures/built.ts';
 import { buildLightResources } from '../hosts/lab-fleet.ts';

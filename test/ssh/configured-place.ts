@@ -1,10 +1,10 @@
 /** A home of its own with an SSH configuration, and targets from it, as the engine makes them. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { LoginSecrets, SshTarget } from '../../electron/engine/ssh/basics/target.ts';
-import type { TargetWish } from '../../electron/engine/ssh/config/configured-target.ts';
-import { configuredTarget } from '../../electron/engine/ssh/config/configured-target.ts';
-import { type ConfigWorld, realWorld } from '../../electron/engine/ssh/config/world.ts';
+import type { LoginSecrets, SshTarget } from '../../electron/engine/hosts/ssh/basics/target.ts';
+import type { TargetWish } from '../../electron/engine/hosts/ssh/config/configured-target.ts';
+import { configuredTarget } from '../../electron/engine/hosts/ssh/config/configured-target.ts';
+import { type ConfigWorld, realWorld } from '../../electron/engine/hosts/ssh/config/world.ts';
 import { nobody, type SshServer } from './places.ts';
 
 export interface ConfiguredHome {

@@ -3,10 +3,10 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { scriptFromStdin, sh } from '../../electron/engine/ssh/basics/shell-command.ts';
-import type { HostConnection } from '../../electron/engine/ssh/connection.ts';
-import { SshPool } from '../../electron/engine/ssh/pool.ts';
-import { type UploadRequest, upload } from '../../electron/engine/ssh/upload.ts';
+import { scriptFromStdin, sh } from '../../electron/engine/hosts/ssh/basics/shell-command.ts';
+import type { HostConnection } from '../../electron/engine/hosts/ssh/connection.ts';
+import { SshPool } from '../../electron/engine/hosts/ssh/pool.ts';
+import { type UploadRequest, upload } from '../../electron/engine/hosts/ssh/upload.ts';
 import {
   eventually,
   hasSsh,

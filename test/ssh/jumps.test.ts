@@ -4,11 +4,11 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { sh } from '../../electron/engine/ssh/basics/shell-command.ts';
-import type { SshError } from '../../electron/engine/ssh/basics/ssh-error.ts';
-import { trustHostKey } from '../../electron/engine/ssh/keys/host-keys.ts';
-import { SshPool } from '../../electron/engine/ssh/pool.ts';
-import { connectOnce } from '../../electron/engine/ssh/ssh2/connect.ts';
+import { sh } from '../../electron/engine/hosts/ssh/basics/shell-command.ts';
+import type { SshError } from '../../electron/engine/hosts/ssh/basics/ssh-error.ts';
+import { trustHostKey } from '../../electron/engine/hosts/ssh/keys/host-keys.ts';
+import { SshPool } from '../../electron/engine/hosts/ssh/pool.ts';
+import { connectOnce } from '../../electron/engine/hosts/ssh/ssh2/connect.ts';
 import { type ConfiguredHome, configuredHome, hostLines, knownLines } from './configured-place.ts';
 import { eventually, hasSshd, makeFolder, SSHD, type SshServer, startOpenSsh, startSilent } from './places.ts';
 

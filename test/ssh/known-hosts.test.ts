@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { SshPool } from '../../electron/engine/ssh/pool.ts';
+import { SshPool } from '../../electron/engine/hosts/ssh/pool.ts';
 import { hasSshd, SSHD, type SshServer, startOpenSsh } from './places.ts';
 
 const canCompare = hasSshd && existsSync('/usr/bin/ssh');

@@ -2,8 +2,8 @@
  * `node lab-of-another-user.ts ROOT PORTS`: a lab that comes up and goes down beside others, by whoever runs this. Prints its
  * addresses and what it thinks it has left, PORTS (JSON) taken for its own as well.
  */
-import { labDown, labUp } from '../../electron/engine/lab/lab.ts';
-import { labResidue } from '../../electron/engine/lab/residue.ts';
+import { labDown, labUp } from '../../electron/engine/hosts/lab/lab.ts';
+import { labResidue } from '../../electron/engine/hosts/lab/residue.ts';
 import { labServer } from './places.ts';
 
 const [root = '', ports = '[]'] = process.argv.slice(2);

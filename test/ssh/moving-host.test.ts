@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { failureOf } from '../../electron/engine/failures/failure.ts';
-import { Hosts } from '../../electron/engine/hosts/hosts.ts';
-import { Prompts } from '../../electron/engine/hosts/prompts.ts';
-import { memorySecretStore } from '../../electron/engine/hosts/secrets.ts';
-import { realWorld } from '../../electron/engine/ssh/config/world.ts';
-import { FleetStore } from '../../electron/engine/store/store.ts';
+import { Hosts } from '../../electron/engine/hosts/registry/hosts.ts';
+import { Prompts } from '../../electron/engine/hosts/registry/prompts.ts';
+import { memorySecretStore } from '../../electron/engine/hosts/registry/secrets.ts';
+import { realWorld } from '../../electron/engine/hosts/ssh/config/world.ts';
+import { failureOf } from '../../electron/engine/state/failures/failure.ts';
+import { FleetStore } from '../../electron/engine/state/store/store.ts';
 import { freePorts } from '../fixtures/free-ports.ts';
 
 it('tries the new address of a host to which something connected while it was changed', async () => {

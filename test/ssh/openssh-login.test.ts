@@ -4,12 +4,12 @@ import { appendFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { sh } from '../../electron/engine/ssh/basics/shell-command.ts';
-import type { SshError } from '../../electron/engine/ssh/basics/ssh-error.ts';
-import type { SshTarget, Transport } from '../../electron/engine/ssh/basics/target.ts';
-import { trustHostKey } from '../../electron/engine/ssh/keys/host-keys.ts';
-import { sshClient } from '../../electron/engine/ssh/openssh/client-program.ts';
-import { SshPool } from '../../electron/engine/ssh/pool.ts';
+import { sh } from '../../electron/engine/hosts/ssh/basics/shell-command.ts';
+import type { SshError } from '../../electron/engine/hosts/ssh/basics/ssh-error.ts';
+import type { SshTarget, Transport } from '../../electron/engine/hosts/ssh/basics/target.ts';
+import { trustHostKey } from '../../electron/engine/hosts/ssh/keys/host-keys.ts';
+import { sshClient } from '../../electron/engine/hosts/ssh/openssh/client-program.ts';
+import { SshPool } from '../../electron/engine/hosts/ssh/pool.ts';
 import { type ConfiguredHome, configuredHome, hostLines, knownLines } from './configured-place.ts';
 import { freePort, hasSsh, hasSshd, makeFolder, type SshServer, startOpenSsh, startSilent } from './places.ts';
 

@@ -7,8 +7,8 @@ import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { sh } from '../../electron/engine/ssh/basics/shell-command.ts';
-import { SshPool } from '../../electron/engine/ssh/pool.ts';
+import { sh } from '../../electron/engine/hosts/ssh/basics/shell-command.ts';
+import { SshPool } from '../../electron/engine/hosts/ssh/pool.ts';
 import {
   eventually,
   hasSsh,
@@ -95,7 +95,7 @@ describe.runIf(canRun)("a connection of the system's ssh", { timeout: 60_000 }, 
     const { target } = place;
     const sockets = join(folder, 'sockets');
     const script = join(folder, 'engine.mts');
-    const root = new URL('../../electron/engine/ssh/', import.meta.url).pathname;
+    const root = new URL('../../electron/engine/hosts/ssh/', import.meta.url).pathname;
     const { openSsh: _secrets, ...plain } = target;
     writeFileSync(
       script,

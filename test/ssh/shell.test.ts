@@ -1,8 +1,8 @@
 /** The login's shell in a terminal, by both transports and on both kinds of hosts. */
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { HostShell } from '../../electron/engine/ssh/host-channel.ts';
-import { SshPool } from '../../electron/engine/ssh/pool.ts';
+import type { HostShell } from '../../electron/engine/hosts/ssh/host-channel.ts';
+import { SshPool } from '../../electron/engine/hosts/ssh/pool.ts';
 import { eventually, hasSsh, hasSshd, type SshServer, startEmbedded, startOpenSsh, withSystemSsh } from './places.ts';
 
 /** Without the start files of whoever runs this. */

@@ -3,12 +3,12 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import type { EngineResources } from '../../electron/engine/computer/resources.ts';
-import { sshSession } from '../../electron/engine/port/ssh-transport.ts';
-import type { Upload } from '../../electron/engine/port/transport.ts';
-import { Runtimes } from '../../electron/engine/provision/apply/runtimes.ts';
-import { Shipping } from '../../electron/engine/provision/apply/shipped-files.ts';
-import { SshPool } from '../../electron/engine/ssh/pool.ts';
+import { Runtimes } from '../../electron/engine/changes/install/host/runtimes.ts';
+import { Shipping } from '../../electron/engine/changes/install/host/shipped-files.ts';
+import { sshSession } from '../../electron/engine/hosts/port/ssh-transport.ts';
+import type { Upload } from '../../electron/engine/hosts/port/transport.ts';
+import { SshPool } from '../../electron/engine/hosts/ssh/pool.ts';
+import type { EngineResources } from '../../electron/engine/state/computer/resources.ts';
 import { startEmbedded } from './places.ts';
 
 it('sends them once, however many clusters want them at the same time', async () => {

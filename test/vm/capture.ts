@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { END_OF_ANSWER, STORAGE_SHELL } from '../../cluster-node/contract/storage-tools.ts';
-import { shellQuote } from '../../electron/engine/ssh/basics/shell-command.ts';
+import { shellQuote } from '../../electron/engine/hosts/ssh/basics/shell-command.ts';
 import { root } from '../fixtures/built.ts';
 import type { Machine } from './machine.ts';
 

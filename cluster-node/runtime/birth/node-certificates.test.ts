@@ -12,7 +12,7 @@ import {
   issue,
   type KeyPair,
   operatorLeaf,
-} from '../../../electron/engine/certificates/certificates.ts';
+} from '../../../electron/engine/state/certificates/certificates.ts';
 import { createTlsServer } from '../../net/current-tls.ts';
 import { NodeCertificates } from './node-certificates.ts';
 

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { nodeTarget } from '../../engine/computer/system.ts';
+import { nodeTarget } from '../../engine/state/computer/system.ts';
 import { NODE_LICENCE } from './notices.ts';
 import { manifestOf, packageNotices, readText } from './packages.ts';
 

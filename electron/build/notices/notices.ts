@@ -2,7 +2,7 @@
 import { globSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Notice, Notices } from '../../contract/notices.ts';
-import { HOST_RUNTIME_VERSION } from '../../engine/computer/host-runtime.ts';
+import { HOST_RUNTIME_VERSION } from '../../engine/state/computer/host-runtime.ts';
 import { copyrightComments, manifestOf, packageNotices, readText } from './packages.ts';
 
 /** A copy of the runtime's LICENSE, because npm installs the runtime only on Linux. */

@@ -9,8 +9,8 @@ import {
   type SharedRecord,
 } from '../../contract/adoption.ts';
 import { adoptedColumns } from '../../contract/tables.ts';
-import { createPrivateFile, syncFolder } from '../../engine/computer/private-files.ts';
-import { counted } from '../../engine/status/wording.ts';
+import { createPrivateFile, syncFolder } from '../../engine/state/computer/private-files.ts';
+import { counted } from '../../engine/state/failures/pure/wording.ts';
 import { command } from '../command.ts';
 import { agree } from '../consent.ts';
 import { failureIn, note, printResult, UsageError } from '../context.ts';

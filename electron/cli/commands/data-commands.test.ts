@@ -10,7 +10,7 @@ import { partsFor, put } from '../../../test/fixtures/fake-engine/keys.ts';
 import { fleetOf } from '../../../test/fixtures/fake-engine/views.ts';
 import { createWorld } from '../../../test/fixtures/fake-engine/world.ts';
 import type { Failure } from '../../contract/model.ts';
-import { kvHandlers, leaseHandlers } from '../../engine/kv/kv-calls.ts';
+import { kvHandlers, leaseHandlers } from '../../engine/changes/kv/kv-calls.ts';
 import { failureIn } from '../context.ts';
 import { createProgram } from '../program.ts';
 

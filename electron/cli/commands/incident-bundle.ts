@@ -2,8 +2,8 @@
 import { accessSync, constants, existsSync, openAsBlob, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { readBundle } from '../../contract/bundle.ts';
-import { writePrivateFile } from '../../engine/computer/private-files.ts';
-import { FailureError, failureOf } from '../../engine/failures/failure.ts';
+import { writePrivateFile } from '../../engine/state/computer/private-files.ts';
+import { FailureError, failureOf } from '../../engine/state/failures/failure.ts';
 import { command } from '../command.ts';
 import { type GlobalOptions, note, printResult, UsageError } from '../context.ts';
 import { localPath } from '../local-path.ts';

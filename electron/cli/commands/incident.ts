@@ -14,7 +14,7 @@ import { findingsIn, markdownOf, reportIn } from '../../contract/post-mortem.ts'
 import { readDuration } from '../../contract/quantities.ts';
 import type { Columns } from '../../contract/tables.ts';
 import { formatTime, readTime } from '../../contract/times.ts';
-import { counted } from '../../engine/status/wording.ts';
+import { counted } from '../../engine/state/failures/pure/wording.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { command, group } from '../command.ts';
 import { type GlobalOptions, printResult, UsageError, withEngineAnew, withEngineToRead } from '../context.ts';

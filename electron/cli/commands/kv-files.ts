@@ -16,8 +16,8 @@ import {
   runImport,
 } from '../../contract/key-transfer.ts';
 import { orAborted } from '../../contract/or-aborted.ts';
-import { createPrivateFile } from '../../engine/computer/private-files.ts';
-import { counted } from '../../engine/status/wording.ts';
+import { createPrivateFile } from '../../engine/state/computer/private-files.ts';
+import { counted } from '../../engine/state/failures/pure/wording.ts';
 import { again } from '../again.ts';
 import { command, type Values } from '../command.ts';
 import { agreeToPreview } from '../consent.ts';

@@ -3,7 +3,7 @@ import { MOST_REQUEST_BYTES } from '../../../cluster-node/contract/cluster-setti
 import type { KeysFound } from '../../contract/key-search.ts';
 import { MAX_STORED_BYTES } from '../../contract/kv.ts';
 import { sizeColumns, sizeRows } from '../../contract/tables.ts';
-import { counted } from '../../engine/status/wording.ts';
+import { counted } from '../../engine/state/failures/pure/wording.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { again } from '../again.ts';
 import { command, group } from '../command.ts';

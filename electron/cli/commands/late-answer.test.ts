@@ -2,8 +2,8 @@
 import { tmpdir } from 'node:os';
 import { beforeEach, expect, it, vi } from 'vitest';
 import type { Action } from '../../contract/actions.ts';
-import { consequenceOf } from '../../engine/actions/consequence.ts';
-import { observedExample } from '../../engine/status/observed-example.ts';
+import { consequenceOf } from '../../engine/changes/actions/consequence.ts';
+import { observedExample } from '../../engine/monitoring/status/observed-example.ts';
 import { note } from '../context.ts';
 import { createProgram } from '../program.ts';
 

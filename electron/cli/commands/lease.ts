@@ -8,7 +8,7 @@ import {
 } from '../../../cluster-node/contract/inspection.ts';
 import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import { MOST_LEASE_ROWS } from '../../contract/leases.ts';
-import { counted } from '../../engine/status/wording.ts';
+import { counted } from '../../engine/state/failures/pure/wording.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { command, group } from '../command.ts';
 import { agreeToPreview } from '../consent.ts';

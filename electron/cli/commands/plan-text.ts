@@ -5,7 +5,7 @@ import type { ClusterPlan } from '../../contract/clusters.ts';
 import type { QuorumAt } from '../../contract/members.ts';
 import type { HostPlan } from '../../contract/plan.ts';
 import { survived } from '../../contract/survival.ts';
-import { counted } from '../../engine/status/wording.ts';
+import { counted } from '../../engine/state/failures/pure/wording.ts';
 import { commandLine } from '../again.ts';
 import { checkRefusals, numbered } from '../consent.ts';
 import { note } from '../context.ts';

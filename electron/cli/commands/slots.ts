@@ -3,7 +3,7 @@ import { InvalidArgumentError } from 'commander';
 import { formatBallot } from '../../../cluster-node/contract/ballot.ts';
 import type { ShownOperation, ShownValue } from '../../../cluster-node/contract/held-slots.ts';
 import type { SlotCell, SlotDetail, SlotRows } from '../../contract/slots.ts';
-import { counted } from '../../engine/status/wording.ts';
+import { counted } from '../../engine/state/failures/pure/wording.ts';
 import { command } from '../command.ts';
 import { printResult, UsageError } from '../context.ts';
 import type { Lines } from '../lines.ts';

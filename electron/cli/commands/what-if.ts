@@ -11,7 +11,7 @@ import {
   variantKeys,
   type WhatIfQuestion,
 } from '../../contract/what-if.ts';
-import { FailureError, failureOf } from '../../engine/failures/failure.ts';
+import { FailureError, failureOf } from '../../engine/state/failures/failure.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { asCalled, commandLine } from '../again.ts';
 import { command } from '../command.ts';

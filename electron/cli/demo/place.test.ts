@@ -11,7 +11,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { identify } from '../../engine/lab/process-identity.ts';
+import { identify } from '../../engine/hosts/lab/process-identity.ts';
 import { abandonedPlaces, makePlace, removePlace } from './place.ts';
 
 let parent: string;

@@ -5,8 +5,13 @@
 import { lstatSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ownUser } from '../../engine/computer/own-user.ts';
-import { identify, isAlive, type ProcessIdentity, processIdentitySchema } from '../../engine/lab/process-identity.ts';
+import {
+  identify,
+  isAlive,
+  type ProcessIdentity,
+  processIdentitySchema,
+} from '../../engine/hosts/lab/process-identity.ts';
+import { ownUser } from '../../engine/state/computer/own-user.ts';
 
 const PREFIX = 'synod-demo-';
 const OWNER_FILE = 'owner.json';

@@ -6,7 +6,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { join } from 'node:path';
 import aws4 from 'aws4';
-import { clientApiLeaf, createAuthority, issue } from '../../../electron/engine/certificates/certificates.ts';
+import { clientApiLeaf, createAuthority, issue } from '../../../electron/engine/state/certificates/certificates.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { until } from '../../fixtures/until.ts';
 

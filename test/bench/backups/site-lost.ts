@@ -11,8 +11,8 @@ import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { labRootFor } from '../../../electron/engine/lab/lab-place.ts';
-import { readLabState } from '../../../electron/engine/lab/lab-state.ts';
+import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
+import { readLabState } from '../../../electron/engine/hosts/lab/lab-state.ts';
 import { root } from '../../demo/synod.ts';
 import { until } from '../../fixtures/until.ts';
 import { Synod } from '../../released/synod.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Locator, Page } from 'playwright-core';
 import { PutRequest, type RequestOp } from '../../../cluster-node/contract/etcd/rpc.ts';
-import { EtcdClient } from '../../../electron/engine/etcd/client.ts';
+import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { startSynod } from '../../demo/synod.ts';
 import { launchBrowser, openTab } from '../../e2e/browser.ts';
 import type { LongFrame } from './look.ts';

@@ -6,9 +6,9 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import ssh2, { type Connection, type ServerChannel } from 'ssh2';
 import { AGENT_PROTOCOL_VERSION, type AgentMessage } from '../../../cluster-node/contract/agent.ts';
-import { LineReader } from '../../../electron/engine/agents/line-reader.ts';
-import { newKeyPair } from '../../../electron/engine/ssh/keys/key-pair.ts';
-import { BEGINNING } from '../../../electron/engine/ssh/basics/own-output.ts';
+import { LineReader } from '../../../electron/engine/hosts/agents/line-reader.ts';
+import { BEGINNING } from '../../../electron/engine/hosts/ssh/basics/own-output.ts';
+import { newKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
 import { type GeneratedHost, generateHosts, sampleAt } from '../telemetry/generated-fleet.ts';
 
 /** Said once, when all of them listen. */

@@ -1,10 +1,10 @@
 /** The state folder of a console that has a fleet of generated hosts. */
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { newKeyPair } from '../../../electron/engine/ssh/keys/key-pair.ts';
-import { knownHostName } from '../../../electron/engine/ssh/basics/known-hosts.ts';
-import { asFounder, type StoredMember } from '../../../electron/engine/store/records.ts';
-import { FleetStore } from '../../../electron/engine/store/store.ts';
+import { knownHostName } from '../../../electron/engine/hosts/ssh/basics/known-hosts.ts';
+import { newKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
+import { asFounder, type StoredMember } from '../../../electron/engine/state/store/records.ts';
+import { FleetStore } from '../../../electron/engine/state/store/store.ts';
 import type { GeneratedHost } from '../telemetry/generated-fleet.ts';
 
 const address = '127.0.0.1';

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { TxnRequest } from '../../../cluster-node/contract/etcd/rpc.ts';
-import { EtcdClient } from '../../../electron/engine/etcd/client.ts';
+import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { until } from '../../fixtures/until.ts';
 
 const AT_ONCE = 100;

@@ -11,8 +11,8 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import ssh2 from 'ssh2';
 import * as z from 'zod';
-import { serveSession } from '../../../electron/engine/lab/host-session.ts';
-import { newKeyPair } from '../../../electron/engine/ssh/keys/key-pair.ts';
+import { serveSession } from '../../../electron/engine/hosts/lab/host-session.ts';
+import { newKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
 import { startSynod } from '../../demo/synod.ts';
 import { median } from '../node/figures.ts';
 

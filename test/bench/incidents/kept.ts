@@ -1,14 +1,14 @@
 /** Keeps a trial with its bundle, so that a rule can be mended without making the incident again. */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { ClusterTrend } from '../../../cluster-node/judgement/cluster-trend.ts';
 import { readBundle } from '../../../electron/contract/bundle.ts';
 import { type Facts, nodeRecordingSchema } from '../../../electron/contract/causes.ts';
 import { thresholdsSchema } from '../../../electron/contract/incidents.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
-import { explain } from '../../../electron/engine/causes/pure/explain.ts';
-import { ClusterTrend } from '../../../cluster-node/judgement/cluster-trend.ts';
-import { IncidentLog } from '../../../electron/engine/incidents/pure/incident-log.ts';
-import { replay } from '../../../electron/engine/incidents/pure/replay.ts';
+import { explain } from '../../../electron/engine/incidents/causes/pure/explain.ts';
+import { IncidentLog } from '../../../electron/engine/incidents/tracking/pure/incident-log.ts';
+import { replay } from '../../../electron/engine/incidents/tracking/pure/replay.ts';
 import type { Testbed } from './testbed.ts';
 import type { Trial } from './trial.ts';
 

@@ -1,9 +1,10 @@
 /** Three hosts of the lab with a cluster under systemd, a console that can be closed, and an independent client. */
 import { readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { KeyPair } from '../../../electron/engine/certificates/certificates.ts';
+import type { ClusterSettings } from '../../../cluster-node/contract/cluster-settings.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
-import { EtcdClient } from '../../../electron/engine/etcd/client.ts';
+import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
+import type { KeyPair } from '../../../electron/engine/state/certificates/certificates.ts';
 import {
   type Client,
   type EngineUnderTest,
@@ -16,7 +17,6 @@ import { addLabHost, buildLightResources } from '../../hosts/lab-fleet.ts';
 import { run } from '../../lab/command.ts';
 import type { LabHost } from '../../lab/host.ts';
 import { type Lab, startLab } from '../../lab/lab.ts';
-import type { ClusterSettings } from '../../../cluster-node/contract/cluster-settings.ts';
 import { Pager } from './pager.ts';
 import { Witness } from './witness.ts';
 

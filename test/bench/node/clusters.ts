@@ -23,7 +23,7 @@ import {
   type KeyPair,
   operatorLeaf,
   peerLeaf,
-} from '../../../electron/engine/certificates/certificates.ts';
+} from '../../../electron/engine/state/certificates/certificates.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';

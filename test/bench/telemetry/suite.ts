@@ -15,15 +15,17 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { pino } from 'pino';
 import { seriesKey } from '../../../electron/contract/series.ts';
-import { Agents, agentTarget } from '../../../electron/engine/agents/agents.ts';
-import { clusterView } from '../../../electron/engine/status/views.ts';
-import { History } from '../../../electron/engine/telemetry/history.ts';
-import { Observations } from '../../../electron/engine/telemetry/observations.ts';
-import { liveSeries } from '../../../electron/engine/telemetry/series.ts';
-import { HistoryStore } from '../../../electron/engine/telemetry/store/history-store.ts';
+import { Agents, agentTarget } from '../../../electron/engine/hosts/agents/agents.ts';
+import { clusterView } from '../../../electron/engine/monitoring/status/views.ts';
+import { History } from '../../../electron/engine/monitoring/telemetry/history.ts';
+import { Observations } from '../../../electron/engine/monitoring/telemetry/observations.ts';
+import { liveSeries } from '../../../electron/engine/monitoring/telemetry/series.ts';
+import { HistoryStore } from '../../../electron/engine/monitoring/telemetry/store/history-store.ts';
 import { type GeneratedHost, generateHosts, observedClustersOf, sampleAt } from './generated-fleet.ts';
 
-const program = fileURLToPath(new URL('../../../electron/engine/telemetry/store/thread-main.ts', import.meta.url));
+const program = fileURLToPath(
+  new URL('../../../electron/engine/monitoring/telemetry/store/thread-main.ts', import.meta.url),
+);
 const wanted = { cpuPercent: 20, residentMiB: 300 } as const;
 const MIB = 2 ** 20;
 

@@ -4,8 +4,8 @@ import { mkdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, test } from 'vitest';
-import { labStatus, labUp } from '../../../electron/engine/lab/lab.ts';
-import { labRootFor } from '../../../electron/engine/lab/lab-place.ts';
+import { labStatus, labUp } from '../../../electron/engine/hosts/lab/lab.ts';
+import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
 import { dist } from '../../fixtures/built.ts';
 import { ownProcessesFromNow } from '../process-marks.ts';
 

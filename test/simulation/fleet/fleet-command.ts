@@ -2,7 +2,7 @@
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import * as z from 'zod';
-import { actionKinds } from '../../../electron/engine/actions/registry.ts';
+import { actionKinds } from '../../../electron/engine/changes/actions/registry.ts';
 import { type FleetOutcome, type FleetSeeds, startFleetSeeds } from './fleet-seeds.ts';
 
 const USAGE = `use: fleet [--seeds N] [--seed FIRST] [--minutes M] [--threads T] [--failures F] [--json]   plays seeds

@@ -1,7 +1,7 @@
 /** The commands that change a host, or what running nodes are told. */
 import { parse, stringify } from 'yaml';
 import type { HostEntry } from '../../../electron/contract/cluster-file-format.ts';
-import { createAuthority } from '../../../electron/engine/certificates/certificates.ts';
+import { createAuthority } from '../../../electron/engine/state/certificates/certificates.ts';
 import { atCluster, differsBy, hostIdOf, type Order, type SeatAtCluster } from './order.ts';
 import { rotate } from './orders.ts';
 import { inWorld, ofEachSeed } from './virtual/virtual-time.ts';

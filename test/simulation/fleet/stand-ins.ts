@@ -1,10 +1,10 @@
 /** What a console would ask of its own computer, answered without real time, and without repeating costly work. */
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
-import { loginHere } from '../../../electron/engine/audit/this-console.ts';
-import { loadX509 } from '../../../electron/engine/certificates/certificates.ts';
-import { issuerAmong, whyCannotSign } from '../../../electron/engine/certificates/issuer.ts';
-import { build } from '../../../electron/engine/provision/salvage/salvage.ts';
+import { build } from '../../../electron/engine/changes/data-folders/salvage.ts';
+import { loginHere } from '../../../electron/engine/state/audit/this-console.ts';
+import { loadX509 } from '../../../electron/engine/state/certificates/certificates.ts';
+import { issuerAmong, whyCannotSign } from '../../../electron/engine/state/certificates/issuer.ts';
 import * as salvage from './node/salvage.ts';
 import { reuseCertificates } from './reuse/certificates.ts';
 import { reuseDatabases } from './reuse/database.ts';

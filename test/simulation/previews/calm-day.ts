@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Scheduler } from '../../../cluster-node/simulator/scheduler.ts';
 import type { MembersChange } from '../../../electron/contract/members.ts';
-import { runSteps } from '../../../electron/engine/changes/run-steps.ts';
+import { runSteps } from '../../../electron/engine/changes/runner/run-steps.ts';
 import { type Calls, SimulatedConsole } from '../fleet/console.ts';
 import { installStandIns } from '../fleet/stand-ins.ts';
 import { Story } from '../fleet/story.ts';

@@ -1,6 +1,6 @@
 /** Known bugs of a recovery and of the fence around it, each of which the simulation must catch. */
 import { supersedes } from '../../../cluster-node/contract/generation.ts';
-import type { SalvagedDisk } from '../../../electron/engine/provision/plan/salvage-plan.ts';
+import type { SalvagedDisk } from '../../../electron/engine/changes/install/plan/salvage-plan.ts';
 
 type Survey = SalvagedDisk['survey'];
 

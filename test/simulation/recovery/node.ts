@@ -10,7 +10,7 @@ import { MemoryDisk } from '../../../cluster-node/simulator/memory-disk.ts';
 import { APPLY_MS, SimulatedRuntime } from '../../../cluster-node/simulator/runtime.ts';
 import type { Scheduler } from '../../../cluster-node/simulator/scheduler.ts';
 import { Strain } from '../../../cluster-node/simulator/strain.ts';
-import type { SalvagedDisk } from '../../../electron/engine/provision/plan/salvage-plan.ts';
+import type { SalvagedDisk } from '../../../electron/engine/changes/install/plan/salvage-plan.ts';
 import type { SimulatedGeneration } from './generation.ts';
 
 const TIMEOUTS = { heartbeatMs: 50, electionTimeoutMs: 300 };

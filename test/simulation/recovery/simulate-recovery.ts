@@ -9,7 +9,7 @@ import { generationIdOf, nextGeneration } from '../../../cluster-node/contract/g
 import type { PeerMessage } from '../../../cluster-node/contract/peer.ts';
 import { Scheduler } from '../../../cluster-node/simulator/scheduler.ts';
 import { Violation } from '../../../cluster-node/simulator/violation.ts';
-import { planSalvage } from '../../../electron/engine/provision/plan/salvage-plan.ts';
+import { planSalvage } from '../../../electron/engine/changes/install/plan/salvage-plan.ts';
 import { CORRECT_RECOVERY, type RecoveryControl } from './controls.ts';
 import { SimulatedGeneration } from './generation.ts';
 import { judgeAccount } from './judge-account.ts';

@@ -4,10 +4,10 @@ import http from 'node:http';
 import https from 'node:https';
 import { connect } from 'node:net';
 import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
-import { runScript, type ScriptResult } from '../../computer/run-script.ts';
-import { sh } from '../../ssh/basics/shell-command.ts';
-import type { Executor } from '../../ssh/elevation.ts';
-import { PrometheusServer } from '../../telemetry/prometheus/server.ts';
+import { sh } from '../../hosts/ssh/basics/shell-command.ts';
+import type { Executor } from '../../hosts/ssh/elevation.ts';
+import { PrometheusServer } from '../../monitoring/telemetry/prometheus/server.ts';
+import { runScript, type ScriptResult } from '../../state/computer/run-script.ts';
 import type { AppProbe, QuestionOf } from '../file/app-probes.ts';
 import type { Answer } from './answer-log.ts';
 

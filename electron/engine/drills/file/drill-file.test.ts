@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../../../cluster-node/basics/random.ts';
-import { FailureError } from '../../failures/failure.ts';
+import { FailureError } from '../../state/failures/failure.ts';
 import { parseDrill } from './drill-file.ts';
 import { drawMs, parseDuration } from './duration.ts';
 import { shippedDrills } from './library.ts';

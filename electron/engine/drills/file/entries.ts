@@ -3,8 +3,8 @@ import { isMap, isScalar, isSeq, type Node, type Pair } from 'yaml';
 import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import { readPercent } from '../../../contract/quantities.ts';
 import { encodingProblem } from '../../../contract/text-file.ts';
-import { FailureError } from '../../failures/failure.ts';
-import { letters, notKnown, spelledAs, textIn, writtenTree } from '../../yaml/written.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { letters, notKnown, spelledAs, textIn, writtenTree } from '../../state/yaml/written.ts';
 import { type Duration, parseDuration } from './duration.ts';
 
 export const HOUR_MS = 3_600_000;

@@ -1,6 +1,6 @@
 /** The limits of a drill's steps. Each is tried from both sides, one unit apart. */
 import { expect, it } from 'vitest';
-import { FailureError } from '../../failures/failure.ts';
+import { FailureError } from '../../state/failures/failure.ts';
 import { parseDrill } from './drill-file.ts';
 
 const step = (entries: string) => `name: mine\nsteps: [{${entries}}]`;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { clusterStatusOf } from '../../status/cluster-status.ts';
-import { observedExample } from '../../status/observed-example.ts';
-import { previewOf } from '../preview.ts';
+import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
+import { observedExample } from '../../monitoring/status/observed-example.ts';
+import { previewOf } from '../library/preview.ts';
 import { drilledOf } from '../run/running.ts';
 import { parseDrill } from './drill-file.ts';
 import { Moves } from './moves.ts';

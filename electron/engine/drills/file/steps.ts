@@ -18,8 +18,8 @@ import { ABOUT_CLIENTS, ABOUT_LAYER, bareNumber, bareUnit, readClients } from '.
 import { namedPartition, type PartitionName, partitionNames } from '../../../contract/partitions.ts';
 import { readBandwidth, readSize } from '../../../contract/quantities.ts';
 import { targetRoles } from '../../../contract/targets.ts';
+import { spelledAs } from '../../state/yaml/written.ts';
 import { drawMs } from './duration.ts';
-import { spelledAs } from '../../yaml/written.ts';
 import type { Entries } from './entries.ts';
 import { type DrilledNode, drillEvents, type Moment, type Move, type Plan } from './moves.ts';
 import { readNamedLinks } from './named-links.ts';

@@ -2,9 +2,9 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Random } from '../../../../cluster-node/basics/random.ts';
 import type { DrillFigures } from '../../../contract/drills.ts';
-import type { Operation } from '../../checker/history.ts';
-import { type KeyState, type KeyValueOutput, keyValueModel } from '../../checker/key-value.ts';
-import { checkLinearizable } from '../../checker/linearizability.ts';
+import type { Operation } from '../checker/history.ts';
+import { type KeyState, type KeyValueOutput, keyValueModel } from '../checker/key-value.ts';
+import { checkLinearizable } from '../checker/linearizability.ts';
 import { type ProbeInput, receiptOf } from './ask-key.ts';
 import { KEYS } from './load.ts';
 

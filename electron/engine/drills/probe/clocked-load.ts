@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { EtcdClient } from '../../etcd/client.ts';
+import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import type { Load } from '../file/load.ts';
 import { Ended } from '../file/verdict.ts';
 import { callErrorOf } from './ask-key.ts';

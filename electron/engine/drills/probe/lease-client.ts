@@ -5,7 +5,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { Checked } from '../../../contract/drills.ts';
-import type { EtcdClient } from '../../etcd/client.ts';
+import type { EtcdClient } from '../../hosts/etcd/client.ts';
 
 const LEASE_MS = 2000;
 const RENEW_AFTER_MS = 1500;

@@ -5,7 +5,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { DrillFigures, DrillOutcome, ShownCall } from '../../../contract/drills.ts';
-import type { EtcdClient } from '../../etcd/client.ts';
+import type { EtcdClient } from '../../hosts/etcd/client.ts';
 import type { MoveOf } from '../file/moves.ts';
 import { putIf } from './ask-key.ts';
 

@@ -1,6 +1,6 @@
 /** Figures of a probe's calls. */
 import type { DrillFigures } from '../../../contract/drills.ts';
-import type { EtcdCallError } from '../../etcd/call-error.ts';
+import type { EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { RECENT_CALLS, type Vitals } from '../file/aborts.ts';
 
 const ERROR_KINDS = 10;

@@ -7,10 +7,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { Random } from '../../../../cluster-node/basics/random.ts';
 import type { DrillFigures, DrillReport } from '../../../contract/drills.ts';
-import type { KeyState, KeyValueOutput } from '../../checker/key-value.ts';
-import { EtcdCallError } from '../../etcd/call-error.ts';
-import { EtcdClient, rangeOfPrefix } from '../../etcd/client.ts';
-import type { EtcdEndpoint, Route } from '../../etcd/open-session.ts';
+import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
+import { EtcdClient, rangeOfPrefix } from '../../hosts/etcd/client.ts';
+import type { EtcdEndpoint, Route } from '../../hosts/etcd/open-session.ts';
+import type { KeyState, KeyValueOutput } from '../checker/key-value.ts';
 import type { Drill } from '../file/drill-file.ts';
 import type { Ended } from '../file/verdict.ts';
 import { askKey, callErrorOf, type ProbeInput, stateOf } from './ask-key.ts';

@@ -4,8 +4,8 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Checked } from '../../../contract/drills.ts';
-import { EtcdClient } from '../../etcd/client.ts';
-import type { EtcdEndpoint } from '../../etcd/open-session.ts';
+import { EtcdClient } from '../../hosts/etcd/client.ts';
+import type { EtcdEndpoint } from '../../hosts/etcd/open-session.ts';
 import { meanThinkMs } from '../file/pace.ts';
 import { receiptOf } from './ask-key.ts';
 import type { FinalRead } from './call-history.ts';

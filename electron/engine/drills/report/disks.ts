@@ -1,7 +1,7 @@
 /** What the disks of hosts that went down still held, as a guarantee and as a table. */
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { DiskAfterBoot, DrillFigures, DrillPage } from '../../../contract/drills.ts';
-import { counted } from '../../status/wording.ts';
+import { counted } from '../../state/failures/pure/wording.ts';
 import type { Expected } from '../file/expectations.ts';
 
 export const disksGuarantee: Expected = {

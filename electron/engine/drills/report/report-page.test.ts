@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { DrillReport } from '../../../contract/drills.ts';
-import { FleetStore } from '../../store/store.ts';
+import { FleetStore } from '../../state/store/store.ts';
 import { ProbeLog } from '../probe/probe-log.ts';
 import { junitOf } from './junit.ts';
 import { reportPage } from './report-page.ts';

@@ -7,8 +7,8 @@ import {
   drillRunSchema,
   probeHeadSchema,
 } from '../../../contract/drills.ts';
-import { FailureError } from '../../failures/failure.ts';
-import type { FleetStore } from '../../store/store.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import type { FleetStore } from '../../state/store/store.ts';
 
 const KIND = 'drillRun';
 const MAX_REPORTS = 100;

@@ -3,8 +3,8 @@
  * ends early the change continues, because stopping halfway would leave the cluster a node short.
  */
 import type { MembersChange } from '../../../contract/members.ts';
-import { FailureError } from '../../failures/failure.ts';
-import type { FleetStore } from '../../store/store.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import type { FleetStore } from '../../state/store/store.ts';
 import type { MoveOf } from '../file/moves.ts';
 import { Ended } from '../file/verdict.ts';
 import { type Running, waitUntil } from './running.ts';

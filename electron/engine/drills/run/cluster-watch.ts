@@ -1,11 +1,11 @@
 /** What a drill sees of the cluster while it runs: its leaders, its health and its faults. */
 import type { DrillOutcome } from '../../../contract/drills.ts';
 import type { FaultView } from '../../../contract/model.ts';
-import type { ActionPort } from '../../actions/action-kind.ts';
-import { headNow } from '../../changes/follow.ts';
-import { type ClusterStatus, isServing } from '../../status/cluster-status.ts';
-import type { MemberStatus } from '../../status/member-status.ts';
-import { holdingFaults } from '../../status/observed-cluster.ts';
+import type { ActionPort } from '../../changes/actions/action-kind.ts';
+import { headNow } from '../../changes/runner/follow.ts';
+import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import { holdingFaults } from '../../monitoring/status/observed-cluster.ts';
 
 export class ClusterWatch {
   readonly startedAtUnixMs: number;

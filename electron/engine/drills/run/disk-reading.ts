@@ -2,11 +2,11 @@
 import * as z from 'zod';
 import { dataDirOn, hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import type { DiskAfterBoot } from '../../../contract/drills.ts';
-import type { Hosts } from '../../hosts/hosts.ts';
-import type { Privileges } from '../../hosts/privileges.ts';
-import { type ShellCommand, ShellFragment, sh } from '../../ssh/basics/shell-command.ts';
-import type { MemberDesired } from '../../status/observed-cluster.ts';
-import type { StoredCluster } from '../../store/records.ts';
+import type { Hosts } from '../../hosts/registry/hosts.ts';
+import type { Privileges } from '../../hosts/registry/privileges.ts';
+import { type ShellCommand, ShellFragment, sh } from '../../hosts/ssh/basics/shell-command.ts';
+import type { MemberDesired } from '../../monitoring/status/observed-cluster.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
 
 const ANSWER_WITHIN_MS = 20_000;
 

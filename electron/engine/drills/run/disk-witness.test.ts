@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { MemberStatus } from '../../status/member-status.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { disksTable } from '../report/disks.ts';
 import { type FoundLog, parseDrives, parseLog } from './disk-reading.ts';
 import { DiskWitness, type LogReport } from './disk-witness.ts';

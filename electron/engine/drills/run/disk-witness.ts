@@ -5,7 +5,7 @@
  */
 import type { NodeGlance } from '../../../../cluster-node/contract/sample.ts';
 import type { DiskAfterBoot } from '../../../contract/drills.ts';
-import type { MemberStatus } from '../../status/member-status.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import type { DiskReader, FoundLog } from './disk-reading.ts';
 
 export type LogReport = Pick<NodeGlance, 'startedAtUnixMs' | 'log'>;

@@ -1,9 +1,9 @@
 /** Follows the faults that had no effect yet when they were injected. A disk fault, for example, waits for a write. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { FaultView } from '../../../contract/model.ts';
-import type { FaultPort } from '../../actions/fault-port.ts';
-import type { ClusterStatus } from '../../status/cluster-status.ts';
-import type { MemberStatus } from '../../status/member-status.ts';
+import type { FaultPort } from '../../changes/actions/fault-port.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 
 /** A host that hangs must not hold up the next step or the healing. */
 const ANSWER_WITHIN_MS = 1000;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { FaultView } from '../../../contract/model.ts';
-import type { FaultPort } from '../../actions/fault-port.ts';
-import type { ClusterStatus } from '../../status/cluster-status.ts';
+import type { FaultPort } from '../../changes/actions/fault-port.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { ForeignHeals } from './foreign-heals.ts';
 
 const HEALED = {

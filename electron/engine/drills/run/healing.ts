@@ -3,8 +3,8 @@
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { DrillReport } from '../../../contract/drills.ts';
 import type { FaultView } from '../../../contract/model.ts';
-import { healEverything } from '../../actions/healing.ts';
-import { failureOf } from '../../failures/failure.ts';
+import { healEverything } from '../../changes/actions/healing.ts';
+import { failureOf } from '../../state/failures/failure.ts';
 import { innerRun, type Running, waitUntil } from './running.ts';
 
 /** A job runner kills a cancelled job after about ten seconds, and the report must be written before. */

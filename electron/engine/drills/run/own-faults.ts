@@ -1,13 +1,13 @@
 /** Starts the commands of a drill's `run` steps, and notices when one fails, ends early or has no effect. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
-import { sayExit } from '../../faults/command-holder.ts';
-import type { CommandFaults, FollowedCommand } from '../../faults/command-faults.ts';
-import { sh } from '../../ssh/basics/shell-command.ts';
-import type { ClusterStatus } from '../../status/cluster-status.ts';
-import type { MemberStatus } from '../../status/member-status.ts';
-import { newId } from '../../store/ids.ts';
-import type { FleetStore } from '../../store/store.ts';
+import { sh } from '../../hosts/ssh/basics/shell-command.ts';
+import type { CommandFaults, FollowedCommand } from '../../monitoring/faults/command-faults.ts';
+import { sayExit } from '../../monitoring/faults/command-holder.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import { newId } from '../../state/store/ids.ts';
+import type { FleetStore } from '../../state/store/store.ts';
 import type { MoveOf } from '../file/moves.ts';
 import { abridged } from '../file/own-fault.ts';
 import { Ended } from '../file/verdict.ts';

@@ -6,9 +6,9 @@
 import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
 import type { DrillOutcome, DrillReport } from '../../../contract/drills.ts';
 import type { Operation } from '../../../contract/model.ts';
-import { whole } from '../../actions/node-service.ts';
-import { FailureError, failureOf } from '../../failures/failure.ts';
-import type { OperationRun, StepReport, StepResult } from '../../operations/operations.ts';
+import { whole } from '../../changes/actions/node-service.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import type { OperationRun, StepReport, StepResult } from '../../state/operations/operations.ts';
 import { Moves, RECOVERY_MS } from '../file/moves.ts';
 import { Ended, verdictOf } from '../file/verdict.ts';
 import { disksGuarantee } from '../report/disks.ts';

@@ -5,11 +5,11 @@ import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { Action } from '../../../contract/actions.ts';
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
 import { type Remedy } from '../../../contract/remedies.ts';
-import { alreadyThere, consequenceOf } from '../../actions/consequence.ts';
-import { runFailover } from '../../actions/hand-over.ts';
-import { PROVE } from '../../actions/prove-cut.ts';
-import { runInDrill } from '../../actions/steps.ts';
-import { FailureError, failureOf } from '../../failures/failure.ts';
+import { alreadyThere, consequenceOf } from '../../changes/actions/consequence.ts';
+import { runFailover } from '../../changes/actions/hand-over.ts';
+import { PROVE } from '../../changes/actions/prove-cut.ts';
+import { runInDrill } from '../../changes/actions/steps.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import {
   type DrillEvent,
   type DrillStep,

@@ -1,12 +1,12 @@
 /** What the parts of a running drill share. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { DrillOrder } from '../../../contract/drills.ts';
-import type { ActionPort } from '../../actions/action-kind.ts';
-import { FailureError, failureOf, isAbort } from '../../failures/failure.ts';
-import type { OperationRun, Operations, StepName } from '../../operations/operations.ts';
-import type { MembersRequest } from '../../provision/members/members.ts';
-import type { ClusterStatus } from '../../status/cluster-status.ts';
-import type { FleetStore } from '../../store/store.ts';
+import type { ActionPort } from '../../changes/actions/action-kind.ts';
+import type { MembersRequest } from '../../changes/members/members.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import { FailureError, failureOf, isAbort } from '../../state/failures/failure.ts';
+import type { OperationRun, Operations, StepName } from '../../state/operations/operations.ts';
+import type { FleetStore } from '../../state/store/store.ts';
 import type { Application } from '../application/application.ts';
 import type { Drill } from '../file/drill-file.ts';
 import type { DrilledCluster } from '../file/moves.ts';

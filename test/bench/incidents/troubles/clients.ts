@@ -1,8 +1,8 @@
 /** Troubles that other clients make. */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createAuthority, issue, userLeaf } from '../../../../electron/engine/certificates/certificates.ts';
-import { EtcdClient } from '../../../../electron/engine/etcd/client.ts';
+import { EtcdClient } from '../../../../electron/engine/hosts/etcd/client.ts';
+import { createAuthority, issue, userLeaf } from '../../../../electron/engine/state/certificates/certificates.ts';
 import { run } from '../../../lab/command.ts';
 import { QUOTA_BYTES } from '../testbed.ts';
 import { approachSnapshot, logs } from './log.ts';

@@ -7,7 +7,7 @@ import {
   issue,
   type KeyPair,
   peerLeaf,
-} from '../../../../electron/engine/certificates/certificates.ts';
+} from '../../../../electron/engine/state/certificates/certificates.ts';
 import { CLOCK_FILE, type TestbedNode } from '../testbed.ts';
 import { dataDirOf, type Heal, LEAD_MS, type Trouble } from './trouble.ts';
 

@@ -1,8 +1,8 @@
 /** A console's connection to a simulated host. It fails with the kinds of SshError that the real one has. */
 import type { Scheduler } from '../../../../cluster-node/simulator/scheduler.ts';
 import type { SshErrorKind } from '../../../../electron/contract/failure-kinds.ts';
-import { SshError } from '../../../../electron/engine/ssh/basics/ssh-error.ts';
-import type { HostConnectionState } from '../../../../electron/engine/ssh/connection.ts';
+import { SshError } from '../../../../electron/engine/hosts/ssh/basics/ssh-error.ts';
+import type { HostConnectionState } from '../../../../electron/engine/hosts/ssh/connection.ts';
 import type { SimulatedHost } from './host.ts';
 import { ScriptExit } from './script-run.ts';
 

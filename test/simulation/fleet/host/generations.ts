@@ -1,16 +1,16 @@
-/** The simulated scripts of restores and recoveries, as `reseed/fence.ts` and `set-aside-scripts.ts` have them. */
+/** The simulated scripts of restores and recoveries, as `generations/fence.ts` and `set-aside-scripts.ts` have them. */
 import { parseGenerationId } from '../../../../cluster-node/contract/generation.ts';
 import { birthOf, SET_ASIDE_PREFIX, setAsideIn } from '../../../../cluster-node/contract/host-layout.ts';
 import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
-import { seedPath } from '../../../../electron/engine/provision/plan/desired.ts';
-import { generationIn } from '../../../../electron/engine/provision/plan/set-aside.ts';
 import {
   fenceData,
   lostBirth,
   stopGeneration,
   takeBackData,
-} from '../../../../electron/engine/provision/reseed/fence.ts';
-import { listSetAside, removeSetAside } from '../../../../electron/engine/provision/restoring/set-aside-scripts.ts';
+} from '../../../../electron/engine/changes/generations/fence.ts';
+import { seedPath } from '../../../../electron/engine/changes/install/plan/desired.ts';
+import { generationIn } from '../../../../electron/engine/changes/install/plan/set-aside.ts';
+import { listSetAside, removeSetAside } from '../../../../electron/engine/changes/restore/set-aside-scripts.ts';
 import type { HostFiles } from './files.ts';
 import { checkFence, exclusive, type ScriptRun, simulated } from './script-run.ts';
 import { doSteps, outlastsGenerations } from './steps.ts';

@@ -4,11 +4,16 @@ import { readFileSync } from 'node:fs';
 import type { Random } from '../../../../cluster-node/basics/random.ts';
 import { listenAddressesOf } from '../../../../cluster-node/contract/node-addresses.ts';
 import { nodeAddressesOf } from '../../../../electron/contract/host-network.ts';
-import { limitMs } from '../../../../electron/engine/failures/limits.ts';
-import type { HostLink } from '../../../../electron/engine/hosts/host-link.ts';
-import type { Script, ScriptName } from '../../../../electron/engine/port/script.ts';
-import type { HostSession, HostTransport, RunOptions, Upload } from '../../../../electron/engine/port/transport.ts';
-import type { StoredHost } from '../../../../electron/engine/store/records.ts';
+import type { Script, ScriptName } from '../../../../electron/engine/hosts/port/script.ts';
+import type {
+  HostSession,
+  HostTransport,
+  RunOptions,
+  Upload,
+} from '../../../../electron/engine/hosts/port/transport.ts';
+import type { HostLink } from '../../../../electron/engine/hosts/registry/host-link.ts';
+import { limitMs } from '../../../../electron/engine/state/failures/limits.ts';
+import type { StoredHost } from '../../../../electron/engine/state/store/records.ts';
 import { type Caller, type Fate, SimulatedConnection } from './connection.ts';
 import { type HostParts, SimulatedHost } from './host.ts';
 import { digestOf, identityOf } from './looking.ts';

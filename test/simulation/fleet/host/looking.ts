@@ -1,12 +1,12 @@
 /** The simulated scripts that examine a host. */
 import { createHash } from 'node:crypto';
 import { KNOWN_DISKS_FILE, nodeLayout, SYSTEM_USER } from '../../../../cluster-node/contract/host-layout.ts';
-import { findClusters } from '../../../../electron/engine/provision/adoption/found-on-host.ts';
-import { captureHost } from '../../../../electron/engine/provision/apply/capture.ts';
-import { type ObserveRequest, observeHost } from '../../../../electron/engine/provision/apply/observe-script.ts';
-import type { ObservedEntry, ObservedService } from '../../../../electron/engine/provision/plan/observed-host.ts';
-import { unitsOf } from '../../../../electron/engine/provision/plan/resources.ts';
-import type { Resource } from '../../../../electron/engine/provision/plan/resources.ts';
+import { findClusters } from '../../../../electron/engine/changes/adoption/found-on-host.ts';
+import { captureHost } from '../../../../electron/engine/changes/install/host/capture.ts';
+import { type ObserveRequest, observeHost } from '../../../../electron/engine/changes/install/host/observe-script.ts';
+import type { ObservedEntry, ObservedService } from '../../../../electron/engine/changes/install/plan/observed-host.ts';
+import type { Resource } from '../../../../electron/engine/changes/install/plan/resources.ts';
+import { unitsOf } from '../../../../electron/engine/changes/install/plan/resources.ts';
 import { type FileEntry, type HostFiles, parentOf } from './files.ts';
 import type { SimulatedHost } from './host.ts';
 import { exclusive, simulated } from './script-run.ts';

@@ -6,7 +6,7 @@ import {
   moveFolder,
   NO_ROOM,
   THERE_IS_SOMETHING,
-} from '../../../../electron/engine/provision/members/move-scripts.ts';
+} from '../../../../electron/engine/changes/members/move-scripts.ts';
 import { type HostFiles, parentOf } from './files.ts';
 import { checkFence, ScriptExit, type ScriptRun, simulated } from './script-run.ts';
 

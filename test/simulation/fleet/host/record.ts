@@ -4,9 +4,9 @@ import {
   type HostAnswer,
   type LockAndRecord,
   readRecord,
-} from '../../../../electron/engine/provision/record/ask-host.ts';
-import type { RecordPlace } from '../../../../electron/engine/provision/record/host-scripts.ts';
-import { ownerIn } from '../../../../electron/engine/provision/record/lock-file.ts';
+} from '../../../../electron/engine/changes/record/ask-host.ts';
+import type { RecordPlace } from '../../../../electron/engine/changes/record/host-scripts.ts';
+import { ownerIn } from '../../../../electron/engine/changes/record/lock-file.ts';
 import { parentOf } from './files.ts';
 import { exclusive, inTheWay, type ScriptRun } from './script-run.ts';
 

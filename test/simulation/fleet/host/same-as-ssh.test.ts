@@ -6,38 +6,38 @@ import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { birthOf, dataDirOn, setAsideIn } from '../../../../cluster-node/contract/host-layout.ts';
-import { listBackups, readBackupFile } from '../../../../electron/engine/backup/place-scripts.ts';
-import { runCommand } from '../../../../electron/engine/maintenance/reboot-scripts.ts';
 import { SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
-import { answer, hasFolder } from '../../../../electron/engine/port/probes.ts';
-import { sshSession } from '../../../../electron/engine/port/ssh-transport.ts';
-import type { HostSession } from '../../../../electron/engine/port/transport.ts';
-import { findClusters } from '../../../../electron/engine/provision/adoption/found-on-host.ts';
-import { captureHost } from '../../../../electron/engine/provision/apply/capture.ts';
-import { LOCK_LOST } from '../../../../electron/engine/provision/apply/lock-fence.ts';
-import { sha256 } from '../../../../electron/engine/provision/apply/look.ts';
-import { observeHost } from '../../../../electron/engine/provision/apply/observe-script.ts';
-import { applySteps, NOT_OURS } from '../../../../electron/engine/provision/apply/step-script.ts';
-import { probeDisks } from '../../../../electron/engine/provision/members/disk-probe.ts';
+import { findClusters } from '../../../../electron/engine/changes/adoption/found-on-host.ts';
+import { listBackups, readBackupFile } from '../../../../electron/engine/changes/backup/place-scripts.ts';
+import {
+  listDataFolders,
+  readHostFile,
+  surveyData,
+} from '../../../../electron/engine/changes/data-folders/salvage-scripts.ts';
+import { fenceData, stopGeneration, takeBackData } from '../../../../electron/engine/changes/generations/fence.ts';
+import { captureHost } from '../../../../electron/engine/changes/install/host/capture.ts';
+import { LOCK_LOST } from '../../../../electron/engine/changes/install/host/lock-fence.ts';
+import { sha256 } from '../../../../electron/engine/changes/install/host/look.ts';
+import { observeHost } from '../../../../electron/engine/changes/install/host/observe-script.ts';
+import { applySteps, NOT_OURS } from '../../../../electron/engine/changes/install/host/step-script.ts';
+import type { HostStep } from '../../../../electron/engine/changes/install/plan/host-plan.ts';
+import type { Resource } from '../../../../electron/engine/changes/install/plan/resources.ts';
+import { runCommand } from '../../../../electron/engine/changes/maintenance/reboot-scripts.ts';
+import { probeDisks } from '../../../../electron/engine/changes/members/disk-probe.ts';
 import {
   checkRoom,
   configuredDataDir,
   moveFolder,
   removeEmptyFolders,
   THERE_IS_SOMETHING,
-} from '../../../../electron/engine/provision/members/move-scripts.ts';
-import type { HostStep } from '../../../../electron/engine/provision/plan/host-plan.ts';
-import type { Resource } from '../../../../electron/engine/provision/plan/resources.ts';
-import { changeRecord, type RecordChange, readRecord } from '../../../../electron/engine/provision/record/ask-host.ts';
-import { lockLines } from '../../../../electron/engine/provision/record/lock-file.ts';
-import { fenceData, stopGeneration, takeBackData } from '../../../../electron/engine/provision/reseed/fence.ts';
-import { listSetAside, removeSetAside } from '../../../../electron/engine/provision/restoring/set-aside-scripts.ts';
-import {
-  listDataFolders,
-  readHostFile,
-  surveyData,
-} from '../../../../electron/engine/provision/salvage/salvage-scripts.ts';
-import { SshPool } from '../../../../electron/engine/ssh/pool.ts';
+} from '../../../../electron/engine/changes/members/move-scripts.ts';
+import { changeRecord, type RecordChange, readRecord } from '../../../../electron/engine/changes/record/ask-host.ts';
+import { lockLines } from '../../../../electron/engine/changes/record/lock-file.ts';
+import { listSetAside, removeSetAside } from '../../../../electron/engine/changes/restore/set-aside-scripts.ts';
+import { answer, hasFolder } from '../../../../electron/engine/hosts/port/probes.ts';
+import { sshSession } from '../../../../electron/engine/hosts/port/ssh-transport.ts';
+import type { HostSession } from '../../../../electron/engine/hosts/port/transport.ts';
+import { SshPool } from '../../../../electron/engine/hosts/ssh/pool.ts';
 import { type SshServer, startEmbedded } from '../../../ssh/places.ts';
 import type { SimulatedHosts } from './hosts.ts';
 import { playOverSsh, playSimulated, type Stage, type Story } from './two-hosts.ts';

@@ -1,7 +1,8 @@
 /** What the simulated scripts share: their run on a host, their ends, and the lock's fence. */
-import type { Script } from '../../../../electron/engine/port/script.ts';
-import { LOCK_LOST, type LockFence } from '../../../../electron/engine/provision/apply/lock-fence.ts';
-import { NOT_OURS } from '../../../../electron/engine/provision/apply/step-script.ts';
+
+import { LOCK_LOST, type LockFence } from '../../../../electron/engine/changes/install/host/lock-fence.ts';
+import { NOT_OURS } from '../../../../electron/engine/changes/install/host/step-script.ts';
+import type { Script } from '../../../../electron/engine/hosts/port/script.ts';
 import type { HostFiles } from './files.ts';
 import type { SimulatedHost } from './host.ts';
 

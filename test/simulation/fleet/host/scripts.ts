@@ -2,15 +2,7 @@
 import { NOTE_ENDING, noteIn } from '../../../../cluster-node/contract/backups.ts';
 import { SET_ASIDE_PREFIX } from '../../../../cluster-node/contract/host-layout.ts';
 import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
-import { backupJob, listBackups, readBackupFile } from '../../../../electron/engine/backup/place-scripts.ts';
-import { rebootOnce, runCommand } from '../../../../electron/engine/maintenance/reboot-scripts.ts';
-import { textAt } from '../node/machine.ts';
-import { answer, hasFolder } from '../../../../electron/engine/port/probes.ts';
-import type { ScriptName } from '../../../../electron/engine/port/script.ts';
-import { closedFolder } from '../../../../electron/engine/provision/apply/closed-folder.ts';
-import { applySteps } from '../../../../electron/engine/provision/apply/step-script.ts';
-import { probeDisks } from '../../../../electron/engine/provision/members/disk-probe.ts';
-import { configuredDataDir, removeEmptyFolders } from '../../../../electron/engine/provision/members/move-scripts.ts';
+import { backupJob, listBackups, readBackupFile } from '../../../../electron/engine/changes/backup/place-scripts.ts';
 import {
   listDataFolders,
   readEntries,
@@ -18,7 +10,15 @@ import {
   type SalvageInput,
   snapshotRevisions,
   surveyData,
-} from '../../../../electron/engine/provision/salvage/salvage-scripts.ts';
+} from '../../../../electron/engine/changes/data-folders/salvage-scripts.ts';
+import { closedFolder } from '../../../../electron/engine/changes/install/host/closed-folder.ts';
+import { applySteps } from '../../../../electron/engine/changes/install/host/step-script.ts';
+import { rebootOnce, runCommand } from '../../../../electron/engine/changes/maintenance/reboot-scripts.ts';
+import { probeDisks } from '../../../../electron/engine/changes/members/disk-probe.ts';
+import { configuredDataDir, removeEmptyFolders } from '../../../../electron/engine/changes/members/move-scripts.ts';
+import { answer, hasFolder } from '../../../../electron/engine/hosts/port/probes.ts';
+import type { ScriptName } from '../../../../electron/engine/hosts/port/script.ts';
+import { textAt } from '../node/machine.ts';
 import * as salvage from '../node/salvage.ts';
 import type { HostFiles } from './files.ts';
 import * as generations from './generations.ts';

@@ -2,9 +2,9 @@
 import { BACKUP_FOLDER } from '../../../../cluster-node/contract/backups.ts';
 import { SET_ASIDE_PREFIX, wantsOf } from '../../../../cluster-node/contract/host-layout.ts';
 import { FORMER_SUPERBLOCK } from '../../../../cluster-node/contract/salvage.ts';
-import { type StepsInput, USER_COMMENT } from '../../../../electron/engine/provision/apply/step-script.ts';
-import type { HostStep } from '../../../../electron/engine/provision/plan/host-plan.ts';
-import type { Access } from '../../../../electron/engine/provision/plan/resources.ts';
+import { type StepsInput, USER_COMMENT } from '../../../../electron/engine/changes/install/host/step-script.ts';
+import type { HostStep } from '../../../../electron/engine/changes/install/plan/host-plan.ts';
+import type { Access } from '../../../../electron/engine/changes/install/plan/resources.ts';
 import { nameOf } from './files.ts';
 import { checkFence, inTheWay, type ScriptRun } from './script-run.ts';
 

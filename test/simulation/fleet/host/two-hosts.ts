@@ -3,10 +3,10 @@ import { globSync, lstatSync, mkdtempSync, readFileSync, readlinkSync } from 'no
 import { join } from 'node:path';
 import { type HostPlace, hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import { Scheduler } from '../../../../cluster-node/simulator/scheduler.ts';
-import type { Script } from '../../../../electron/engine/port/script.ts';
-import type { HostSession, RunOptions } from '../../../../electron/engine/port/transport.ts';
-import { SshError } from '../../../../electron/engine/ssh/basics/ssh-error.ts';
-import type { StoredHost } from '../../../../electron/engine/store/records.ts';
+import type { Script } from '../../../../electron/engine/hosts/port/script.ts';
+import type { HostSession, RunOptions } from '../../../../electron/engine/hosts/port/transport.ts';
+import { SshError } from '../../../../electron/engine/hosts/ssh/basics/ssh-error.ts';
+import type { StoredHost } from '../../../../electron/engine/state/store/records.ts';
 import { SimulatedNodes } from '../node/nodes.ts';
 import { VirtualTime } from '../virtual/virtual-time.ts';
 import { SimulatedHosts } from './hosts.ts';

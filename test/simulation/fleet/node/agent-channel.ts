@@ -11,7 +11,7 @@ import {
 import type { PlaceName } from '../../../../cluster-node/contract/host-layout.ts';
 import type { Scheduler } from '../../../../cluster-node/simulator/scheduler.ts';
 import { CallFailedError } from '../../../../cluster-node/supervisor/socket-call.ts';
-import type { AgentChannel } from '../../../../electron/engine/agents/agent-link.ts';
+import type { AgentChannel } from '../../../../electron/engine/hosts/agents/agent-link.ts';
 import { SimulatedAgent } from './agent.ts';
 import type { Keeper } from './keeper.ts';
 

@@ -1,11 +1,11 @@
 /** Stands in for the engine's gRPC channel. It calls the real methods of a simulated node's client API, without HTTP/2. */
 import { alarmMethods } from '../../../../cluster-node/api/alarm-service.ts';
 import { Caller } from '../../../../cluster-node/api/caller.ts';
+import { defaultClientBounds } from '../../../../cluster-node/api/client-server.ts';
 import { clusterMethods } from '../../../../cluster-node/api/cluster-service.ts';
 import { GrpcError } from '../../../../cluster-node/api/grpc-frame.ts';
 import { guarded } from '../../../../cluster-node/api/guard.ts';
 import { inspectionMethods } from '../../../../cluster-node/api/inspection/inspection-service.ts';
-import { defaultClientBounds } from '../../../../cluster-node/api/client-server.ts';
 import { kvMethods } from '../../../../cluster-node/api/kv-service.ts';
 import { leaseMethods } from '../../../../cluster-node/api/lease-service.ts';
 import { memberMethods } from '../../../../cluster-node/api/member-service.ts';
@@ -16,10 +16,10 @@ import { ETCD_SNAPSHOT, OWN_SNAPSHOT } from '../../../../cluster-node/contract/s
 import { grpcCode } from '../../../../cluster-node/machine/errors.ts';
 import { CountedCall } from '../../../../cluster-node/metrics/clients/counted-call.ts';
 import { MethodMeter } from '../../../../cluster-node/metrics/clients/method-meter.ts';
-import { EtcdCallError, errorOfStatus } from '../../../../electron/engine/etcd/call-error.ts';
-import type { EtcdChannel } from '../../../../electron/engine/etcd/client.ts';
-import type { EtcdTimeouts } from '../../../../electron/engine/etcd/grpc-channel.ts';
-import type { EtcdEndpoint } from '../../../../electron/engine/etcd/open-session.ts';
+import { EtcdCallError, errorOfStatus } from '../../../../electron/engine/hosts/etcd/call-error.ts';
+import type { EtcdChannel } from '../../../../electron/engine/hosts/etcd/client.ts';
+import type { EtcdTimeouts } from '../../../../electron/engine/hosts/etcd/grpc-channel.ts';
+import type { EtcdEndpoint } from '../../../../electron/engine/hosts/etcd/open-session.ts';
 import { clientTlsErrorOf, commonNameOf } from './certificates.ts';
 import type { Location } from './machine.ts';
 import { reaches } from './network.ts';

@@ -5,18 +5,18 @@ import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-no
 import type { Generation } from '../../../../cluster-node/contract/generation.ts';
 import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import type { MemberAddress } from '../../../../cluster-node/contract/node-config.ts';
-import { Agents, agentTarget } from '../../../../electron/engine/agents/agents.ts';
+import { type DesiredInput, desiredOfHost } from '../../../../electron/engine/changes/install/plan/desired.ts';
+import { Agents, agentTarget } from '../../../../electron/engine/hosts/agents/agents.ts';
+import { type ClusterStatus, clusterStatusOf } from '../../../../electron/engine/monitoring/status/cluster-status.ts';
+import type { NodeObservation } from '../../../../electron/engine/monitoring/status/observed-cluster.ts';
+import { nodeIdOf, observedExample } from '../../../../electron/engine/monitoring/status/observed-example.ts';
 import {
   clientApiLeaf,
   createAuthority,
   issue,
   operatorLeaf,
   peerLeaf,
-} from '../../../../electron/engine/certificates/certificates.ts';
-import { type DesiredInput, desiredOfHost } from '../../../../electron/engine/provision/plan/desired.ts';
-import { type ClusterStatus, clusterStatusOf } from '../../../../electron/engine/status/cluster-status.ts';
-import type { NodeObservation } from '../../../../electron/engine/status/observed-cluster.ts';
-import { nodeIdOf, observedExample } from '../../../../electron/engine/status/observed-example.ts';
+} from '../../../../electron/engine/state/certificates/certificates.ts';
 import { HostFiles } from '../host/files.ts';
 import { BEGIN_UNIX_MS } from '../virtual/timers.ts';
 import type { VirtualTime } from '../virtual/virtual-time.ts';

@@ -10,9 +10,9 @@ import { STOP_TURN_MS, TURN_CALL_MS } from '../../../../cluster-node/contract/ma
 import { diskSurveySchema } from '../../../../cluster-node/contract/salvage.ts';
 import { snapshotRevisionIn } from '../../../../cluster-node/contract/snapshot-preamble.ts';
 import { Scheduler } from '../../../../cluster-node/simulator/scheduler.ts';
-import { EtcdClient } from '../../../../electron/engine/etcd/client.ts';
-import { healthOf } from '../../../../electron/engine/status/cluster-health.ts';
-import { nodeIdOf } from '../../../../electron/engine/status/observed-example.ts';
+import { EtcdClient } from '../../../../electron/engine/hosts/etcd/client.ts';
+import { healthOf } from '../../../../electron/engine/monitoring/status/cluster-health.ts';
+import { nodeIdOf } from '../../../../electron/engine/monitoring/status/observed-example.ts';
 import { VirtualTime } from '../virtual/virtual-time.ts';
 import { Clients } from './clients.ts';
 import { CLUSTER, KEYS, memberOf, NodesUnderTest, placeOf } from './nodes-under-test.ts';

@@ -4,10 +4,10 @@
  */
 import type { Random } from '../../../../cluster-node/basics/random.ts';
 import type { Scheduler } from '../../../../cluster-node/simulator/scheduler.ts';
-import type { AgentChannel } from '../../../../electron/engine/agents/agent-link.ts';
-import type { EtcdChannel } from '../../../../electron/engine/etcd/client.ts';
-import type { EtcdTimeouts } from '../../../../electron/engine/etcd/grpc-channel.ts';
-import type { EtcdEndpoint } from '../../../../electron/engine/etcd/open-session.ts';
+import type { AgentChannel } from '../../../../electron/engine/hosts/agents/agent-link.ts';
+import type { EtcdChannel } from '../../../../electron/engine/hosts/etcd/client.ts';
+import type { EtcdTimeouts } from '../../../../electron/engine/hosts/etcd/grpc-channel.ts';
+import type { EtcdEndpoint } from '../../../../electron/engine/hosts/etcd/open-session.ts';
 import { type ChannelOptions, openAgentChannel } from './agent-channel.ts';
 import { type Origin, SimulatedEtcdChannel } from './etcd-channel.ts';
 import { Keeper } from './keeper.ts';

@@ -3,9 +3,9 @@
  * What a seed gets does not depend on the seeds before it, except for the bits of the keys.
  */
 import crypto, { type KeyObject, type X509Certificate } from 'node:crypto';
-import { createAuthority, issue, type KeyPair } from '../../../../electron/engine/certificates/certificates.ts';
-import { endOf, fingerprintOf, isSignedBy } from '../../../../electron/engine/certificates/validity.ts';
-import { newId } from '../../../../electron/engine/store/ids.ts';
+import { createAuthority, issue, type KeyPair } from '../../../../electron/engine/state/certificates/certificates.ts';
+import { endOf, fingerprintOf, isSignedBy } from '../../../../electron/engine/state/certificates/validity.ts';
+import { newId } from '../../../../electron/engine/state/store/ids.ts';
 import { remembered } from '../node/certificates.ts';
 import { swap } from '../virtual/swap.ts';
 import { BEGIN_UNIX_MS } from '../virtual/timers.ts';

@@ -1,8 +1,8 @@
 /** A console's SQLite database stays in memory from one run to the next, with its prepared statements. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
-import { openFleetFile } from '../../../../electron/engine/store/fleet-file.ts';
-import { migrate } from '../../../../electron/engine/store/migrations.ts';
+import { openFleetFile } from '../../../../electron/engine/state/store/fleet-file.ts';
+import { migrate } from '../../../../electron/engine/state/store/migrations.ts';
 import { remembered } from '../node/certificates.ts';
 import { swap } from '../virtual/swap.ts';
 import { currentRuntime, ofEachSeed } from '../virtual/virtual-time.ts';

@@ -6,8 +6,8 @@ import {
   type ClusterRecord,
   signRecord,
   verifyRecord,
-} from '../../../../electron/engine/provision/record/cluster-record.ts';
-import { LOCK_SECONDS } from '../../../../electron/engine/provision/record/lock-file.ts';
+} from '../../../../electron/engine/changes/record/cluster-record.ts';
+import { LOCK_SECONDS } from '../../../../electron/engine/changes/record/lock-file.ts';
 import { printed } from '../../../engine/printed.ts';
 import type { Desk } from './desk.ts';
 import type { Stage } from './stage.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { describe, expect, onTestFinished } from 'vitest';
-import { WorkWatch } from '../../../../electron/engine/changes/work-watch.ts';
+import { WorkWatch } from '../../../../electron/engine/changes/runner/work-watch.ts';
 import { swapProperty } from '../virtual/swap.ts';
 import type { Desk } from './desk.ts';
 import type { Stage } from './stage.ts';

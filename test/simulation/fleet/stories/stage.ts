@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LeaseRenewals } from '../../../../cluster-node/api/lease-renewals.ts';
 import { Scheduler } from '../../../../cluster-node/simulator/scheduler.ts';
-import { EtcdClient } from '../../../../electron/engine/etcd/client.ts';
+import { EtcdClient } from '../../../../electron/engine/hosts/etcd/client.ts';
 import { admitted, copyClientFiles } from '../../../engine/client-files.ts';
 import { expireKeys } from '../../../engine/expired.ts';
 import { until } from '../../../fixtures/until.ts';

@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { Scheduler } from '../../../../cluster-node/simulator/scheduler.ts';
-import { newId } from '../../../../electron/engine/store/ids.ts';
+import { newId } from '../../../../electron/engine/state/store/ids.ts';
 import { VirtualProcess, VirtualTime } from './virtual-time.ts';
 
 async function inVirtualTime<T>(seed: number, work: (time: VirtualTime) => Promise<T>): Promise<T> {

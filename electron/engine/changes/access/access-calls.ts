@@ -1,0 +1,44 @@
+import { implement } from '@orpc/server';
+import { accessCalls } from '../../../contract/access.ts';
+import type { Operation } from '../../../contract/model.ts';
+import { clientParts, clientTraffic } from '../../monitoring/clients/client-lists.ts';
+import type { LiveContext } from '../../monitoring/live/context.ts';
+import type { DataParts } from '../kv/nodes-to-ask.ts';
+import { refuseConflict } from '../runner/conflicts.ts';
+import { type AccessParts, changeAccess, getAccess, previewAccess } from './access.ts';
+import { listCertificates } from './certificate-list.ts';
+
+const os = implement(accessCalls);
+
+/** Users and roles are part of the data. */
+const REPLACE_DATA = new Set<Operation['kind']>(['clusterRestore', 'clusterRecover', 'clusterDestroy']);
+
+export function accessHandlers(parts: LiveContext & DataParts) {
+  const { store, keysOf, observations, clock } = parts;
+  // With the key, the console signs a certificate with root's rights. Without it, it needs the nodes' local socket,
+  // which came with the release that reports its certificates.
+  const staysRoot = async (clusterId: string) =>
+    (await keysOf(clusterId).authorityHere()).pair !== null ||
+    store.listMembers(clusterId).every(({ nodeId }) => observations.node(nodeId)?.sample?.certificates !== undefined);
+  const access: AccessParts = {
+    ...parts,
+    staysRoot,
+    trafficOf: (question) => clientTraffic(clientParts(parts), question),
+  };
+  return os.router({
+    get: os.get.handler(({ input }) => getAccess(access, input)),
+    preview: os.preview.handler(({ input }) => previewAccess(access, input)),
+    change: os.change.handler(({ input }) => {
+      const cluster = store.cluster(input.clusterId);
+      refuseConflict(parts.operations, { cluster, conflictsWith: ({ kind }) => REPLACE_DATA.has(kind) });
+      return changeAccess(access, input);
+    }),
+    certificates: os.certificates.handler(({ input }) => {
+      const { clusterId } = store.cluster(input.clusterId);
+      return listCertificates(keysOf(clusterId), {
+        members: store.listMembers(clusterId),
+        nowUnixMs: clock(),
+      });
+    }),
+  });
+}

@@ -1,0 +1,115 @@
+/** Reads and changes a cluster's users, roles and authentication. Changes are previewed, and recorded in the audit. */
+import { LISTED_ROWS } from '../../../../cluster-node/contract/traffic.ts';
+import type { AccessOrder, AccessPreview, AccessQuestion, AccessState } from '../../../contract/access.ts';
+import type { TrafficQuestion, TrafficReport } from '../../../contract/clients.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import { newId } from '../../state/store/ids.ts';
+import { askNodes, type NodesToAsk } from '../kv/ask-nodes.ts';
+import type { DataParts } from '../kv/nodes-to-ask.ts';
+import { judgeCallers } from './callers.ts';
+import { type AccessPlan, planOf } from './plan.ts';
+import { type Rules, readAccess } from './read-access.ts';
+import type { Step } from './steps.ts';
+
+export interface AccessParts extends DataParts {
+  readonly trafficOf: (question: TrafficQuestion) => Promise<TrafficReport>;
+  /** Whether this console has root's rights on every node once authentication is on. */
+  readonly staysRoot: (clusterId: string) => Promise<boolean>;
+  readonly clock: () => number;
+}
+
+const LATELY_MS = 3_600_000;
+const CHECK = 'Once a majority works, check the users and roles, and make the changes that are missing.';
+
+export async function getAccess(
+  parts: AccessParts,
+  asked: { clusterId: string; asKnownBy: string | null },
+): Promise<AccessState> {
+  return stateOf(await parts.nodesFor(asked), asked.asKnownBy !== null);
+}
+
+export async function previewAccess(parts: AccessParts, question: AccessQuestion): Promise<AccessPreview> {
+  const { plan, before, remedies } = await planAccess(parts, question);
+  const { title, steps, refusals, warnings } = plan;
+  const shown = { title, runs: steps.map(({ text }) => text), refusals: [...refusals], remedies };
+  const after = steps.reduce((rules: Rules, step) => step.after(rules), before);
+  const concernsNobody =
+    refusals.length > 0 || steps.length === 0 || !after.isEnabled || question.change.kind === 'roleAdd';
+  if (concernsNobody) return { ...shown, warnings: [...warnings], callers: [] };
+  const { reports, doubts } = await latestCallers(parts, question.clusterId);
+  return { ...shown, warnings: [...warnings, ...doubts], callers: judgeCallers(reports, { before, after }) };
+}
+
+export async function changeAccess(parts: AccessParts, order: AccessOrder): Promise<{ outcome: string }> {
+  const { plan, nodes, remedies } = await planAccess(parts, order);
+  const { title, steps, refusals } = plan;
+  if (refusals.length > 0) {
+    const nextStep = 'Nothing was changed. Fix the problem, then try again.';
+    throw new FailureError({ kind: 'refused', message: refusals.join(' '), nextStep, remedies });
+  }
+  if (steps.length === 0) return { outcome: 'It is so already. Nothing was changed.' };
+  const about = { operationId: newId('a'), kind: order.change.kind, title, why: order.why, plan: null };
+  const outcome = await parts.audit.of({ ...about, cluster: nodes.cluster }, async () => {
+    for (const [at, step] of steps.entries())
+      await make(nodes, step, order.password ?? '').catch((error: unknown) => {
+        throw at === 0 ? error : stoppedAt(at, steps, error);
+      });
+    return `Done: ${textOf(steps)}`;
+  });
+  return { outcome };
+}
+
+async function planAccess(parts: AccessParts, { clusterId, change }: AccessQuestion) {
+  const nodes = await parts.nodesFor({ clusterId });
+  const before = await stateOf(nodes, false);
+  const plan: AccessPlan = planOf(before, change);
+  if (change.kind !== 'authEnable' || before.isEnabled || (await parts.staysRoot(clusterId)))
+    return { nodes, before, plan, remedies: undefined };
+  const lockedOut =
+    'This console would lock itself out: it lacks the CA key, and not every node is known to run a release that admits it through SSH. Import the key first.';
+  const remedies: AccessPreview['remedies'] = [{ kind: 'exportKeys', cluster: nodes.cluster }, { kind: 'importKeys' }];
+  return { nodes, before, plan: { ...plan, refusals: [...plan.refusals, lockedOut] }, remedies };
+}
+
+/** The running nodes list more callers of the last minute than their flight records keep. */
+async function latestCallers({ trafficOf, clock }: AccessParts, clusterId: string) {
+  const period = { fromUnixMs: clock() - LATELY_MS, toUnixMs: clock() };
+  const reports = await Promise.all([trafficOf({ clusterId }), trafficOf({ clusterId, period })]);
+  const isCut = reports.some(
+    (report) => report.clients.length >= LISTED_ROWS || report.clients.some(({ address }) => address === ''),
+  );
+  const doubts = [
+    ...reports[0].notKnown.map((text) => `The list of clients may be incomplete: ${text}`),
+    ...(isCut ? ['The nodes list only the busiest clients, so there may be more.'] : []),
+  ];
+  return { reports, doubts };
+}
+
+async function stateOf(nodes: NodesToAsk, serializable: boolean): Promise<AccessState> {
+  const { value, member } = await askNodes(nodes, (client) => readAccess(client, { serializable }));
+  return { node: member.name, ...value };
+}
+
+/** A step that got no answer is read back. Sent again, it could undo what somebody else did in between. */
+async function make(nodes: NodesToAsk, step: Step, password: string): Promise<void> {
+  try {
+    await askNodes({ ...nodes, mayChange: true, isUnguarded: true, check: CHECK }, (client) =>
+      step.send(client, password),
+    );
+  } catch (error) {
+    if (failureOf(error).kind !== 'changeUnknown') throw error;
+    const now = await stateOf(nodes, false).catch(() => null);
+    if (now === null || !step.isDone(now)) throw error;
+  }
+}
+
+function stoppedAt(at: number, steps: readonly Step[], error: unknown): FailureError {
+  const { kind, message, remedies } = failureOf(error);
+  const cause = kind === 'noAnswer' ? 'No majority of the nodes answered.' : message;
+  const said = `Done: ${textOf(steps.slice(0, at))} Not confirmed: ${textOf(steps.slice(at))} ${cause}`;
+  return new FailureError({ kind, message: said, nextStep: CHECK, remedies }, { cause: error });
+}
+
+function textOf(steps: readonly Step[]): string {
+  return steps.map(({ text }) => text).join(' ');
+}

@@ -1,0 +1,54 @@
+import { implement } from '@orpc/server';
+import { type ClusterTrust, caCalls } from '../../../contract/cas.ts';
+import { subjectOf } from '../../state/certificates/ca-files.ts';
+import { issuedClients } from '../../state/certificates/client-files.ts';
+import { EMPTY_TRUST } from '../../state/certificates/client-trust.ts';
+import { certificateOf, viewOf } from '../../state/certificates/issuer.ts';
+import { endOf, fingerprintOf } from '../../state/certificates/validity.ts';
+import { previewTrust, trustChange } from '../certificates/trust-change.ts';
+import type { ProvisioningParts } from '../install/cluster/rollout.ts';
+import { beginChange } from '../runner/runner.ts';
+
+const os = implement(caCalls);
+
+export function caHandlers(parts: ProvisioningParts) {
+  const { cas, audit } = parts;
+  return os.router({
+    list: os.list.handler(() => cas.list()),
+    request: os.request.handler(async ({ input }) => {
+      const act = { kind: 'caRequest', title: `Write a request for the intermediate ${input.name}` };
+      return { request: await audit.act(act, () => cas.request(input)) };
+    }),
+    add: os.add.handler(({ input }) =>
+      audit.act(
+        { kind: 'caImport', title: `Import the intermediate ${input.name}` },
+        () => cas.add(input),
+        ({ signed }) => signed && `${signed.subject}, ${signed.fingerprint}`,
+      ),
+    ),
+    remove: os.remove.handler(({ input: { name } }) =>
+      audit.act({ kind: 'caRemove', title: `Remove the intermediate ${name}` }, () => cas.remove(name)),
+    ),
+    ofCluster: os.ofCluster.handler(({ input }) => trustOf(parts, input.clusterId)),
+    preview: os.preview.handler(({ input }) => previewTrust(parts, input)),
+    change: os.change.handler(({ input: { why, ...order } }) => beginChange(parts, trustChange, { order, why })),
+  });
+}
+
+async function trustOf({ cas, store, keysOf, clock }: ProvisioningParts, clusterId: string): Promise<ClusterTrust> {
+  const { clientCas, revoked } = store.cluster(clusterId).trust ?? EMPTY_TRUST;
+  const keys = keysOf(clusterId);
+  const issuer = await keys.issuers.last();
+  const { certificates: authorities } = await keys.authorityHere();
+  return {
+    ca: issuer && { ...viewOf(issuer), name: cas.nameOf(certificateOf(issuer)), hasKey: issuer.key !== null },
+    clientCas: clientCas.map((certificate) => ({
+      subject: subjectOf(certificate),
+      fingerprint: fingerprintOf(certificate),
+      untilUnixMs: endOf(certificate),
+      certificate,
+    })),
+    issued: await issuedClients(keys.dir, { authorities, revoked, nowUnixMs: clock() }),
+    revoked,
+  };
+}

@@ -1,0 +1,63 @@
+/** Lists the certificates of a cluster that are on this computer, with their dates. */
+import { X509Certificate } from 'node:crypto';
+import { join } from 'node:path';
+import type { ListedCertificate } from '../../../contract/access.ts';
+import { OPERATOR, USERS } from '../../state/certificates/client-files.ts';
+import type { ClusterKeys } from '../../state/certificates/cluster-keys.ts';
+import { hasChain } from '../../state/certificates/issuer.ts';
+import { AUTHORITY, loadCertificate, pairNamesIn } from '../../state/certificates/key-files.ts';
+import { fingerprintOf, isDue, isSignedBy } from '../../state/certificates/validity.ts';
+import type { StoredMember } from '../../state/store/records.ts';
+
+/** "SHA256:" and eight digits. */
+const SHOWN_FINGERPRINT = 15;
+
+type Named = Pick<ListedCertificate, 'kind' | 'name'>;
+
+export async function listCertificates(
+  keys: ClusterKeys,
+  { members, nowUnixMs }: { readonly members: readonly StoredMember[]; readonly nowUnixMs: number },
+): Promise<ListedCertificate[]> {
+  const { certificates: authorities } = await keys.authorityHere();
+  const judged = (pem: string) => datesOf(pem, { authorities, nowUnixMs });
+  const inFile = async (named: Named, folder: string, file: string) => {
+    const pem = await loadCertificate([folder], file);
+    return pem === null ? [] : [{ ...named, path: join(folder, `${file}.pem`), ...judged(pem) }];
+  };
+  const users = join(keys.dir, USERS);
+  const leaves = await Promise.all([
+    ...members.flatMap(({ name, nodeId }) => [
+      inFile({ kind: 'server', name }, keys.dir, `${nodeId}-client`),
+      inFile({ kind: 'peer', name }, keys.dir, `${nodeId}-peer`),
+    ]),
+    inFile({ kind: 'operator', name: OPERATOR }, keys.dir, OPERATOR),
+    ...(await pairNamesIn(users)).sort().map((name) => inFile({ kind: 'user', name }, users, name)),
+  ]);
+  const path = join(keys.dir, `${AUTHORITY}.pem`);
+  return [
+    ...authorities.map((pem) => ({
+      kind: 'authority' as const,
+      name: fingerprintOf(pem).slice(0, SHOWN_FINGERPRINT),
+      path,
+      ...judged(pem),
+    })),
+    ...leaves.flat(),
+  ];
+}
+
+function datesOf(
+  pem: string,
+  { authorities, nowUnixMs }: { authorities: readonly string[]; nowUnixMs: number },
+): Pick<ListedCertificate, 'validity' | 'state'> {
+  try {
+    const { validFromDate, validToDate } = new X509Certificate(pem);
+    const validity = { fromUnixMs: validFromDate.getTime(), untilUnixMs: validToDate.getTime() };
+    if (validity.untilUnixMs <= nowUnixMs) return { validity, state: 'expired' };
+    if (validity.fromUnixMs > nowUnixMs) return { validity, state: 'notYetValid' };
+    if (!hasChain(pem) && !authorities.some((authority) => isSignedBy(pem, authority)))
+      return { validity, state: 'untrusted' };
+    return { validity, state: isDue(pem, nowUnixMs) ? 'endsSoon' : 'valid' };
+  } catch {
+    return { validity: null, state: 'damaged' };
+  }
+}

@@ -1,0 +1,180 @@
+/** Turns a wanted change of users, roles or authentication into steps, or into the reasons against it. Pure. */
+import { CONSOLE_USER } from '../../../../cluster-node/contract/console-user.ts';
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { type AccessChange, type Permission, ROOT } from '../../../contract/access.ts';
+import { permissionName, scopeName } from '../../../contract/access-words.ts';
+import { certificateUserSchema } from '../../../contract/clusters.ts';
+import { hasKeys } from './permissions.ts';
+import type { Rules } from './read-access.ts';
+import * as step from './steps.ts';
+import { permissionIn, roleIn, type Step, userIn } from './steps.ts';
+
+export interface AccessPlan {
+  readonly title: string;
+  readonly steps: readonly Step[];
+  readonly refusals: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+/** `false` stands for a sentence that does not apply. */
+type Draft = Pick<AccessPlan, 'title' | 'steps'> & Partial<Record<'refusals' | 'warnings', (string | false)[]>>;
+type Of<Kind extends AccessChange['kind']> = Extract<AccessChange, { kind: Kind }>;
+
+const KEEPS_ROOT = 'While authentication is on, the user root must keep the role root.';
+
+export function planOf(rules: Rules, change: AccessChange): AccessPlan {
+  const { title, steps, refusals = [], warnings = [] } = draftOf(rules, change);
+  const said = (sentences: (string | false)[]) => sentences.filter((one) => one !== false);
+  return { title, steps, refusals: said(refusals), warnings: said(warnings) };
+}
+
+function draftOf(rules: Rules, change: AccessChange): Draft {
+  switch (change.kind) {
+    case 'authEnable':
+      return enabling(rules, change);
+    case 'authDisable':
+      return {
+        title: 'Turn authentication off',
+        steps: rules.isEnabled ? [step.setEnabled(false)] : [],
+        warnings: [
+          rules.isEnabled &&
+            'Every client with a certificate of the cluster may then do everything. Users and roles are kept.',
+        ],
+      };
+    case 'userAdd':
+      return addingUser(rules, change);
+    case 'userDelete':
+      return {
+        title: `Delete the user ${change.user}`,
+        steps: [step.deleteUser(change.user)],
+        refusals: [noUser(rules, change.user), rules.isEnabled && change.user === ROOT && KEEPS_ROOT],
+      };
+    case 'userPassword': {
+      const hasNone = userIn(rules, change.user)?.hasPassword === false;
+      const never = `${change.user} logs in by certificate only, and can never have a password. Delete the user and add it again.`;
+      return {
+        title: `Change the password of ${change.user}`,
+        steps: [step.setPassword(change.user)],
+        refusals: [noUser(rules, change.user), hasNone && never],
+      };
+    }
+    case 'userRoles':
+      return changingRoles(rules, change);
+    case 'roleAdd':
+      return {
+        title: `Add the role ${change.role}`,
+        steps: [step.addRole(change.role), ...change.permissions.map((one) => step.grantPermission(change.role, one))],
+        refusals: [
+          roleIn(rules, change.role) !== undefined && `The role ${change.role} exists already.`,
+          ...change.permissions.map(noKeys),
+        ],
+        warnings: [
+          change.role === ROOT && 'The role root may do everything, whatever its permissions are.',
+          spaced(change.role),
+          ...change.permissions.map(noPattern),
+        ],
+      };
+    case 'roleDelete': {
+      const users = rules.users.filter(({ roles }) => roles.includes(change.role)).map(({ name }) => name);
+      return {
+        title: `Delete the role ${change.role}`,
+        steps: [step.deleteRole(change.role)],
+        refusals: [noRole(rules, change.role), rules.isEnabled && change.role === ROOT && KEEPS_ROOT],
+        warnings: [users.length > 0 && `${listed(users)} will no longer have it.`],
+      };
+    }
+    case 'roleGrant': {
+      const { role, permission } = change;
+      const before = permissionIn(rules, role, permission.scope);
+      const isThere = before?.right === permission.right;
+      return {
+        title: `Give the role ${role} a permission`,
+        steps: isThere ? [] : [step.grantPermission(role, permission)],
+        refusals: [noRole(rules, role), noKeys(permission)],
+        warnings: [
+          before !== undefined && !isThere && `This replaces its permission to ${permissionName(before)}.`,
+          noPattern(permission),
+        ],
+      };
+    }
+    case 'roleRevoke': {
+      const { role, scope } = change;
+      const isMissing = permissionIn(rules, role, scope) === undefined;
+      return {
+        title: `Take a permission from the role ${role}`,
+        steps: [step.revokePermission(role, scope)],
+        refusals: [
+          noRole(rules, role) || (isMissing && `The role ${role} has no permission for exactly ${scopeName(scope)}.`),
+        ],
+      };
+    }
+  }
+}
+
+function enabling(rules: Rules, { hasPassword }: Of<'authEnable'>): Draft {
+  const root = userIn(rules, ROOT);
+  return {
+    title: 'Turn authentication on',
+    steps: [
+      ...(root === undefined ? [step.addUser(ROOT, hasPassword)] : []),
+      ...(root?.roles.includes(ROOT) ? [] : [step.grantRole(ROOT, ROOT)]),
+      ...(rules.isEnabled ? [] : [step.setEnabled(true)]),
+    ],
+    refusals: [
+      root !== undefined &&
+        hasPassword &&
+        'The user root exists already, so this sets no password. Change its password separately.',
+    ],
+  };
+}
+
+function addingUser(rules: Rules, { user, hasPassword, roles }: Of<'userAdd'>): Draft {
+  return {
+    title: `Add the user ${user}`,
+    steps: [step.addUser(user, hasPassword), ...[...new Set(roles)].map((role) => step.grantRole(user, role))],
+    refusals: [
+      userIn(rules, user) !== undefined && `The user ${user} exists already.`,
+      user === CONSOLE_USER && `The name ${user} belongs to the console.`,
+      ...roles.map((role) => role !== ROOT && noRole(rules, role)),
+    ],
+    warnings: [
+      roles.length === 0 && 'Without a role, the user can read and write nothing.',
+      user === 'operator' && 'Every client with the common certificate of the cluster will act as this user.',
+      spaced(user),
+      !hasPassword &&
+        !certificateUserSchema.safeParse(user).success &&
+        'The user could not log in: it has no password, and Synod issues certificates only for names of up to 64 ASCII letters, digits and _ . @ -.',
+    ],
+  };
+}
+
+function changingRoles(rules: Rules, { user, grant, revoke }: Of<'userRoles'>): Draft {
+  const held = userIn(rules, user)?.roles ?? [];
+  return {
+    title: `Change the roles of ${user}`,
+    // Granting comes first, so that the user is never without both.
+    steps: [
+      ...[...new Set(grant)].filter((role) => !held.includes(role)).map((role) => step.grantRole(user, role)),
+      ...[...new Set(revoke)].map((role) => step.revokeRole(user, role)),
+    ],
+    refusals: [
+      noUser(rules, user),
+      ...grant.map((role) => role !== ROOT && noRole(rules, role)),
+      ...revoke.map((role) => !held.includes(role) && `${user} does not have the role ${role}.`),
+      rules.isEnabled && user === ROOT && revoke.includes(ROOT) && KEEPS_ROOT,
+    ],
+  };
+}
+
+const noUser = (rules: Rules, name: string) => userIn(rules, name) === undefined && `There is no user ${name}.`;
+const noRole = (rules: Rules, name: string) => roleIn(rules, name) === undefined && `There is no role ${name}.`;
+const spaced = (name: string) => name !== name.trim() && 'The name begins or ends with a space, which is part of it.';
+
+function noPattern({ scope: { kind, key } }: Permission): string | false {
+  if (kind !== 'range' && key.endsWith('*'))
+    return 'The * is no wildcard. For all keys that start with a text, give that text as a prefix.';
+  return kind === 'key' && key.endsWith('/') && 'This is one key. For the keys below it, give it as a prefix.';
+}
+
+const noKeys = ({ scope }: Permission) =>
+  !hasKeys(scope) && `There are no ${scopeName(scope)}: a range must end after it begins.`;

@@ -1,0 +1,137 @@
+/** The single changes of users and roles: each with its words, its request, and its effect on the rules. */
+import * as pb from '../../../../cluster-node/contract/etcd/rpc.ts';
+import type { Permission, Scope } from '../../../contract/access.ts';
+import { permissionName, scopeName } from '../../../contract/access-words.ts';
+import type { EtcdClient } from '../../hosts/etcd/client.ts';
+import { isSameScope, permissionTypes, rangeOf } from './permissions.ts';
+import type { Rules } from './read-access.ts';
+
+export interface Step {
+  readonly text: string;
+  readonly send: (client: EtcdClient, password: string) => Promise<unknown>;
+  readonly after: (rules: Rules) => Rules;
+  /** Reads the result back. Always false for a password, which cannot be read. */
+  readonly isDone: (rules: Rules) => boolean;
+}
+
+export const userIn = ({ users }: Rules, name: string) => users.find((user) => user.name === name);
+export const roleIn = ({ roles }: Rules, name: string) => roles.find((role) => role.name === name);
+
+export function setEnabled(isEnabled: boolean): Step {
+  return {
+    text: `Turn authentication ${isEnabled ? 'on' : 'off'}.`,
+    send: (client) => client.auth(isEnabled ? 'AuthEnable' : 'AuthDisable', pb.AuthEnableRequest.encode({})),
+    after: (rules) => ({ ...rules, isEnabled }),
+    isDone: (rules) => rules.isEnabled === isEnabled,
+  };
+}
+
+export function addUser(name: string, hasPassword: boolean): Step {
+  const request = { name, hashedPassword: '', options: { noPassword: !hasPassword } };
+  return {
+    text: `Add the user ${name}, ${hasPassword ? 'with a password' : 'who logs in by certificate only'}.`,
+    send: (client, password) => client.auth('UserAdd', pb.AuthUserAddRequest.encode({ ...request, password })),
+    after: (rules) => ({ ...rules, users: [...rules.users, { name, hasPassword, roles: [] }] }),
+    isDone: (rules) => userIn(rules, name) !== undefined,
+  };
+}
+
+export function deleteUser(name: string): Step {
+  return {
+    text: `Delete the user ${name}. Its logins end at once, and its certificates give no rights.`,
+    send: (client) => client.auth('UserDelete', pb.AuthUserDeleteRequest.encode({ name })),
+    after: (rules) => ({ ...rules, users: rules.users.filter((user) => user.name !== name) }),
+    isDone: (rules) => userIn(rules, name) === undefined,
+  };
+}
+
+export function setPassword(name: string): Step {
+  return {
+    text: `Give the user ${name} a new password. Logins with the old one end at once.`,
+    send: (client, password) =>
+      client.auth(
+        'UserChangePassword',
+        pb.AuthUserChangePasswordRequest.encode({ name, password, hashedPassword: '' }),
+      ),
+    after: (rules) => rules,
+    isDone: () => false,
+  };
+}
+
+export function grantRole(user: string, role: string): Step {
+  return {
+    text: `Give the user ${user} the role ${role}.`,
+    send: (client) => client.auth('UserGrantRole', pb.AuthUserGrantRoleRequest.encode({ user, role })),
+    after: (rules) => withRoles(rules, user, (roles) => [...roles, role]),
+    isDone: (rules) => userIn(rules, user)?.roles.includes(role) === true,
+  };
+}
+
+export function revokeRole(name: string, role: string): Step {
+  return {
+    text: `Take the role ${role} from the user ${name}.`,
+    send: (client) => client.auth('UserRevokeRole', pb.AuthUserRevokeRoleRequest.encode({ name, role })),
+    after: (rules) => withRoles(rules, name, (roles) => roles.filter((one) => one !== role)),
+    isDone: (rules) => userIn(rules, name)?.roles.includes(role) !== true,
+  };
+}
+
+export function addRole(name: string): Step {
+  return {
+    text: `Add the role ${name}.`,
+    send: (client) => client.auth('RoleAdd', pb.AuthRoleAddRequest.encode({ name })),
+    after: (rules) => ({ ...rules, roles: [...rules.roles, { name, permissions: [] }] }),
+    isDone: (rules) => roleIn(rules, name) !== undefined,
+  };
+}
+
+export function deleteRole(role: string): Step {
+  return {
+    text: `Delete the role ${role}.`,
+    send: (client) => client.auth('RoleDelete', pb.AuthRoleDeleteRequest.encode({ role })),
+    after: (rules) => ({
+      ...rules,
+      users: rules.users.map((user) => ({ ...user, roles: user.roles.filter((one) => one !== role) })),
+      roles: rules.roles.filter(({ name }) => name !== role),
+    }),
+    isDone: (rules) => roleIn(rules, role) === undefined,
+  };
+}
+
+export function grantPermission(name: string, permission: Permission): Step {
+  const { right, scope } = permission;
+  const perm = { permType: permissionTypes[right], ...rangeOf(scope) };
+  return {
+    text: `Let the role ${name} ${permissionName(permission)}.`,
+    send: (client) => client.auth('RoleGrantPermission', pb.AuthRoleGrantPermissionRequest.encode({ name, perm })),
+    after: (rules) => withPermission(rules, name, { scope, now: [permission] }),
+    isDone: (rules) => permissionIn(rules, name, scope)?.right === right,
+  };
+}
+
+export function revokePermission(role: string, scope: Scope): Step {
+  const request = { role, ...rangeOf(scope) };
+  return {
+    text: `Take the permission for ${scopeName(scope)} from the role ${role}.`,
+    send: (client) => client.auth('RoleRevokePermission', pb.AuthRoleRevokePermissionRequest.encode(request)),
+    after: (rules) => withPermission(rules, role, { scope, now: [] }),
+    isDone: (rules) => permissionIn(rules, role, scope) === undefined,
+  };
+}
+
+export function permissionIn(rules: Rules, role: string, scope: Scope): Permission | undefined {
+  return roleIn(rules, role)?.permissions.find((one) => isSameScope(one.scope, scope));
+}
+
+function withRoles(rules: Rules, name: string, changed: (roles: string[]) => string[]): Rules {
+  const users = rules.users.map((user) => (user.name === name ? { ...user, roles: changed(user.roles) } : user));
+  return { ...rules, users };
+}
+
+function withPermission(rules: Rules, name: string, { scope, now }: { scope: Scope; now: Permission[] }): Rules {
+  const others = (all: Permission[]) => all.filter((one) => !isSameScope(one.scope, scope));
+  const roles = rules.roles.map((role) =>
+    role.name === name ? { name, permissions: [...others(role.permissions), ...now] } : role,
+  );
+  return { ...rules, roles };
+}

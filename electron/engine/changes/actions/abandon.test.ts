@@ -1,0 +1,85 @@
+import { expect, it } from 'vitest';
+import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
+import { observedExample } from '../../monitoring/status/observed-example.ts';
+import type { KeysState } from '../../state/certificates/pure/keys-state.ts';
+import { remediesOf } from '../../state/failures/pure/advice.ts';
+import { refuseOutdated } from '../runner/consent.ts';
+import { abandon } from './abandon.ts';
+import { consentToCheck, consequenceOf } from './consequence.ts';
+
+function judged(given: Pick<KeysState, 'replacement' | 'ifAbandoned'>, lifecycle: 'provisioned' | 'incomplete') {
+  const example = observedExample({ voters: 3 });
+  const keys: KeysState = { authorityKey: 'copied', leftOut: [], ...given };
+  const status = clusterStatusOf({ ...example, cluster: { ...example.cluster, lifecycle }, keys });
+  const { refusals, warnings } = abandon.consequence(status, { kind: 'abandon', clusterId: example.cluster.clusterId });
+  const { remedies = [] } = remediesOf(refusals);
+  return { offers: abandon.offers(status).length, instead: remedies.map(({ kind }) => kind), warnings };
+}
+
+const paused = { replacement: 'paused', ifAbandoned: 'oldAuthority' } as const;
+
+it('abandons a new authority, and warns of the clients that have moved', () => {
+  const warnings = [expect.stringContaining('clients with files of the given-up CA are refused')];
+  expect(judged(paused, 'provisioned')).toEqual({ offers: 1, instead: [], warnings });
+});
+
+it('refuses if the old key is not here, and says how to finish', () => {
+  expect(judged({ replacement: 'keepsFormer' }, 'provisioned')).toMatchObject({
+    offers: 0,
+    instead: ['finishAuthority'],
+    warnings: [],
+  });
+});
+
+it('refuses to skip stages for nodes that load certificates only at their start', () => {
+  const late = { replacement: 'interrupted', ifAbandoned: 'newAuthority' } as const;
+  expect(judged(late, 'provisioned')).toMatchObject({ instead: ['rotateCertificates'] });
+});
+
+it('abandons only the other change if there are two', () => {
+  const warnings = [expect.stringContaining('certificates stays')];
+  expect(judged(paused, 'incomplete')).toEqual({ offers: 1, instead: [], warnings });
+});
+
+it('shows the quorum that comes back with the nodes that an interrupted restore has stopped', () => {
+  const stopped = { sample: false, service: { state: 'stopped' } } as const;
+  const example = observedExample({ voters: 3, change: { 1: stopped, 2: stopped, 3: stopped } });
+  const order = {
+    command: { kind: 'undoRestore', generation: 1, revisionBump: 1 },
+    generation: { number: 2, startedAtUnixMs: 1, nextMemberSlot: 4 },
+    fenced: example.members.map(({ nodeId, memberSlot }) => ({ nodeId, didRun: memberSlot < 3 })),
+  } as const;
+  const status = clusterStatusOf({ ...example, cluster: { ...example.cluster, lifecycle: 'incomplete', order } });
+  const { refusals, after } = abandon.consequence(status, { kind: 'abandon', clusterId: example.cluster.clusterId });
+  expect([refusals, after.alive]).toEqual([[], [1, 2]]);
+});
+
+it('does not give up the authority by a consent to give up another change', () => {
+  const example = observedExample({ voters: 3 });
+  const keys: KeysState = { authorityKey: 'copied', leftOut: [], ...paused };
+  const action = { kind: 'abandon', clusterId: example.cluster.clusterId } as const;
+  const shownIn = (lifecycle: 'provisioned' | 'incomplete') =>
+    consequenceOf({ ...example, cluster: { ...example.cluster, lifecycle }, keys }, action);
+  const run = (lifecycle: 'provisioned' | 'incomplete') => () =>
+    refuseOutdated(shownIn('incomplete').consent, clusterStatusOf(example), consentToCheck(shownIn(lifecycle)));
+  expect(run('incomplete')).not.toThrow();
+  expect(run('provisioned')).toThrow('Another change would be abandoned.');
+});
+
+it('says that writes stop when it takes a running generation back', () => {
+  const example = observedExample({ voters: 3 });
+  const generation = { number: 1, startedAtUnixMs: 1, nextMemberSlot: 4 };
+  const order = { command: { kind: 'undoRestore', generation: 1, revisionBump: 1 }, generation, fenced: [] } as const;
+  const cluster = { ...example.cluster, lifecycle: 'incomplete', generation, order } as const;
+  const shown = consequenceOf({ ...example, cluster }, { kind: 'abandon', clusterId: cluster.clusterId });
+  expect(shown).toMatchObject({ refusals: [], after: { writable: true }, consent: { outage: true } });
+  expect(shown.expectedUnavailabilityMs).toBeGreaterThan(0);
+});
+
+it('names the settings that are given up', () => {
+  const example = observedExample({ voters: 3 });
+  const lastApplied = { ...example.cluster, settings: {} };
+  const cluster = { ...example.cluster, electionTimeoutMs: 777, lastApplied };
+  const { warnings } = consequenceOf({ ...example, cluster }, { kind: 'abandon', clusterId: cluster.clusterId });
+  expect(warnings).toEqual([expect.stringMatching(/Given up: .*777/)]);
+});

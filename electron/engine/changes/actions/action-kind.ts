@@ -1,0 +1,97 @@
+/**
+ * The interface of one kind of action. Each kind is one file in this folder and one line in registry.ts. Code that
+ * handles all kinds alike (preview, refusal, audit, display) uses only this interface.
+ */
+
+import type { Fault } from '../../../../cluster-node/contract/fault.ts';
+import type { Action, Consequence } from '../../../contract/actions.ts';
+import type { Operation } from '../../../contract/model.ts';
+import type { FoundAt } from '../../monitoring/faults/ledger.ts';
+import type { FaultNature } from '../../monitoring/faults/pure/fault-state.ts';
+import type { NodePort } from '../../monitoring/live/node-port.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import type { OperationRun } from '../../state/operations/operations.ts';
+import type { Outcome, RunnerContext, Step } from '../runner/change.ts';
+import type { Draft } from './draft.ts';
+import type { FaultPort } from './fault-port.ts';
+
+export interface ActionPort {
+  readonly nodes: NodePort;
+  readonly faults: FaultPort;
+  /**
+   * Stores what is no longer wanted: these nodes and the pending settings, or the replacement of certificates.
+   * `clusters/` implements this.
+   */
+  readonly abandon: (clusterId: string, what: readonly string[] | 'certificates') => Promise<void>;
+  /** Abandons an unfinished destruction, restore or recovery. Returns the outcome. `clusters/` implements this. */
+  readonly abandonOrder: (clusterId: string, run: OperationRun) => Promise<Outcome>;
+  /** Ends the activated alarms, and returns their names. `kv` implements this. */
+  readonly disarm: (clusterId: string) => Promise<readonly string[]>;
+}
+
+/** `clusters/` implements this. */
+export interface OtherChanges {
+  readonly previewDestruction: (clusterId: string) => Promise<Consequence['runs']>;
+  readonly previewAbandonment: (clusterId: string) => readonly string[];
+  readonly destroyCluster: (action: ActionOf<'clusterDestroy'>) => Promise<Operation>;
+}
+
+export type ActionOf<K extends Action['kind']> = Extract<Action, { kind: K }>;
+type Words = Consequence['words'];
+
+export type ActionKind<A extends Action = Action> = Description<A> & (InSteps<A> | InOneStep<A> | BeginsItself<A>);
+
+interface Description<A extends Action> {
+  /** The kind under which its operation is recorded. */
+  readonly recordedAs: Operation['kind'];
+  /** Title of its operation: "Stop node-2". */
+  title(status: ClusterStatus, action: A): string;
+  /** Overrides the dialog's texts (default: the title) and the target (default: the action's node). */
+  words?(status: ClusterStatus, action: A): Partial<Words>;
+  /** Synonyms for the search in the command palette. */
+  readonly alias: string;
+  /** The actions of this kind that make sense now, for menus and the command palette. */
+  offers(status: ClusterStatus): readonly A[];
+  /**
+   * Describes the state if the action has nothing to do: "node-2 runs". null: there is work to do, or it is unknown.
+   */
+  already?(status: ClusterStatus, action: A): string | null;
+  /** Predicts the effect, including any reasons to refuse the action. Pure. */
+  consequence(status: ClusterStatus, action: A): Draft;
+  /** If another change does the work: what the steps of its plan say. */
+  runs?(port: OtherChanges, status: ClusterStatus): Consequence['runs'] | Promise<Consequence['runs']>;
+  /** Whether the action conflicts with an operation that is running on the same cluster. */
+  clashesWith?(action: A, running: Operation): boolean;
+  /** The action may run even while another operation or another console is changing the cluster. */
+  readonly waitsForNobody?: true;
+  /** It is a way out of an unfinished restore, recovery or destruction, beside which other actions are refused. */
+  readonly endsOrders?: true;
+}
+
+/** The preview shows these steps. Several run under the hosts' lock, so that no other console acts between them. */
+interface InSteps<A extends Action> {
+  /** Pure. After an interruption, the same action skips those that were done, and repeats the one that was running. */
+  steps(status: ClusterStatus, action: A): readonly ActionStep[];
+}
+
+export interface ActionStep extends Pick<Step<RunnerContext>, 'title' | 'stops'> {
+  /** Its lines in the preview. */
+  readonly says: Consequence['runs'];
+  readonly run: (port: ActionPort, run: OperationRun) => Promise<Outcome>;
+}
+
+/** The step stops no node. The action's consequence describes it. */
+interface InOneStep<A extends Action> {
+  readonly run: (port: ActionPort, run: OperationRun, action: A) => Promise<Outcome>;
+}
+
+/** Another change does the work. */
+interface BeginsItself<A extends Action> {
+  readonly begin: (port: OtherChanges, action: A) => Operation | Promise<Operation>;
+}
+
+/** Implemented by actions that inject the fault of the same name. */
+export interface FaultKind<K extends Fault['kind']> {
+  /** Describes the fault and its effects. Also called for faults that another console injected. */
+  nature(fault: Extract<Fault, { kind: K }>, at: FoundAt): FaultNature;
+}

@@ -1,0 +1,121 @@
+/** What stands in the way of what, while an operation is under way. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pino } from 'pino';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import type { Action } from '../../../contract/actions.ts';
+import type { Operation } from '../../../contract/model.ts';
+import { between } from '../../../contract/partitions.ts';
+import { NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
+import { Operations } from '../../state/operations/operations.ts';
+import { FleetStore } from '../../state/store/store.ts';
+import { type ActionContext, previewAction } from './actions.ts';
+
+const clusterId = 'c-00000001';
+const nodeId = nodeIdOf(2);
+const healing: Action[] = [
+  { kind: 'heal', clusterId, faultId: 'f-00000001' },
+  { kind: 'healAll', clusterId },
+];
+const others: Action[] = [
+  { kind: 'nodeStop', clusterId, nodeId },
+  { kind: 'nodeRestart', clusterId, nodeId },
+  { kind: 'nodeKill', clusterId, nodeId },
+  { kind: 'failover', clusterId, target: nodeId },
+  { kind: 'partition', clusterId, links: between([[1, 2], [3]]), ttlMs: 30_000 },
+  { kind: 'clusterDestroy', clusterId, confirmName: 'orders' },
+];
+
+describe('while an operation is under way', () => {
+  let dir: string;
+  let store: FleetStore;
+  let operations: Operations;
+  let origin: 'operator' | 'lab';
+  beforeEach(() => {
+    dir = mkdtempSync(join(tmpdir(), 'synod-actions-'));
+    store = new FleetStore({ path: join(dir, 'fleet.db'), clock: () => NOW });
+    operations = new Operations({ store, log: pino({ level: 'silent' }), clock: () => NOW });
+    origin = 'operator';
+  });
+  afterEach(async () => {
+    await operations.close();
+    store.close();
+    rmSync(dir, { recursive: true });
+  });
+
+  const refused = async (...actions: Action[]) => {
+    const example = observedExample({ voters: 3 });
+    const parts = {
+      operations,
+      previewDestruction: () => [],
+      faults: { observed: () => example },
+      store: { cluster: () => ({ ...example.cluster, origin }) },
+    } as unknown as ActionContext;
+    const previews = await Promise.all(actions.map((action) => previewAction(parts, action)));
+    return previews.map(({ refusals }) => refusals.some((reason) => reason.includes('is still running')));
+  };
+  const begin = (
+    kind: Operation['kind'],
+    about: { clusterId?: string; nodeId?: string; reserves?: string[] } = { clusterId },
+  ) =>
+    operations.begin({ kind, title: 'Something', ...about }, async (run) => {
+      await new Promise((_, reject) => run.signal.addEventListener('abort', () => reject(run.signal.reason)));
+      return '';
+    });
+
+  it.each<Operation['kind']>(['clusterCreate', 'clusterDestroy', 'clusterRestore', 'clusterRecover', 'labUp'])(
+    '%s: only healing goes on',
+    async (kind) => {
+      begin(kind);
+      expect(await refused(...others)).toEqual(others.map(() => true));
+      expect(await refused(...healing)).toEqual([false, false]);
+    },
+  );
+
+  it('a reboot would undo the stop of a node on its host, and lets other actions go on', async () => {
+    const hosts = observedExample({ voters: 3 }).members.filter((member) => member.nodeId === nodeId);
+    begin('hostReboot', { reserves: hosts.map(({ hostId }) => hostId) });
+    const stop = { kind: 'nodeStop', clusterId, nodeId } as const;
+    expect(await refused(stop, { ...stop, kind: 'nodeStart' }, { ...stop, nodeId: nodeIdOf(3) })).toEqual([
+      true,
+      false,
+      false,
+    ]);
+  });
+
+  it('labDown: on a cluster of the lab only healing goes on', async () => {
+    begin('labDown', {});
+    expect(await refused(...others)).toEqual(others.map(() => false));
+    origin = 'lab';
+    expect(await refused(...others)).toEqual(others.map(() => true));
+    expect(await refused(...healing)).toEqual([false, false]);
+  });
+
+  it('work on one node is in the way of work on that node, and a kill of none', async () => {
+    begin('nodeRestart', { clusterId, nodeId });
+    expect(await refused(...others.slice(0, 5))).toEqual([true, true, false, false, false]);
+    expect(await refused({ kind: 'nodeStop', clusterId, nodeId: nodeIdOf(3) })).toEqual([false]);
+    expect(await refused({ kind: 'nodesStart', clusterId, nodeIds: [nodeId, nodeIdOf(3)] })).toEqual([true]);
+    expect(await refused({ kind: 'nodesStart', clusterId, nodeIds: [nodeIdOf(3)] })).toEqual([false]);
+  });
+
+  it('work on several nodes is in the way of work on any', async () => {
+    begin('nodeStart', { clusterId });
+    expect(await refused(...others.slice(0, 5))).toEqual([true, true, false, false, false]);
+    expect(await refused({ kind: 'nodesStart', clusterId, nodeIds: [nodeId] })).toEqual([true]);
+  });
+
+  it.each<Operation['kind']>(['clusterRestart', 'certificatesRotate', 'hostReboot'])(
+    '%s would undo the stop of a node',
+    async (kind) => {
+      begin(kind);
+      expect(await refused(...others.slice(0, 5))).toEqual([true, true, false, false, false]);
+    },
+  );
+
+  it('another cluster’s work is in nobody’s way', async () => {
+    begin('clusterDestroy', { clusterId: 'c-00000009' });
+    expect(await refused(...others)).toEqual(others.map(() => false));
+  });
+});

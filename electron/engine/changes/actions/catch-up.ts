@@ -1,0 +1,60 @@
+/** Waits for a started node to catch up with the others. */
+
+import type { NodePort } from '../../monitoring/live/node-port.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+import type { OperationRun } from '../../state/operations/operations.ts';
+import { awaitCatchUp } from '../runner/catch-up.ts';
+import type { Outcome } from '../runner/change.ts';
+import { headNow } from '../runner/follow.ts';
+import { newLeader } from './next-leader.ts';
+import { type Began, onHost } from './node-service.ts';
+
+/**
+ * Waits until the node has reached the slot that the others had decided. Reports how long that took, or how far it got.
+ */
+export async function catchUp(
+  port: NodePort,
+  run: OperationRun,
+  at: { began: Began; exceptPid: number | null; what: string },
+): Promise<Outcome> {
+  const { began } = at;
+  const { name } = began.member;
+  let outcome: Outcome = '';
+  await run.step(onHost(began, 'Catch up'), async (report) => {
+    const head = Math.max(began.head, headNow(port.status(began.clusterId)));
+    const since = port.clock();
+    const isPointless = (status: ClusterStatus) => lacksQuorum(status, port.clock() - since);
+    const level = await awaitCatchUp(port, {
+      ...began,
+      head,
+      exceptPid: at.exceptPid,
+      signal: run.signal,
+      report,
+      isPointless,
+    });
+    if (level.kind === 'pointless') {
+      const { members } = port.status(began.clusterId);
+      const running = members.filter((member) => member.alive).length;
+      const waits = `waits for a quorum: ${running} of ${members.length} nodes are running`;
+      outcome = `${name} ${at.what}; it ${waits}.`;
+      return { state: 'skipped', detail: waits };
+    }
+    if ('why' in level) {
+      const sentence = `${name} ${at.what}, but ${level.why}.`;
+      outcome = { state: 'unknown', outcome: sentence };
+      return { state: 'unknown', detail: sentence };
+    }
+    const seconds = ((port.clock() - began.atUnixMs) / 1000).toFixed(1);
+    outcome = `${name} ${at.what}; it caught up with the others after ${seconds} s.${await newLeader(port, run, began)}`;
+    return { state: 'succeeded', detail: `decided up to ${level.decidedUpTo}` };
+  });
+  return outcome;
+}
+
+/** True if fewer voters than a quorum are known to be running, and silent hosts have had time to report. */
+function lacksQuorum(status: ClusterStatus, waitedMs: number): boolean {
+  if (status.possiblyAlive.length < status.quorumSize) return true;
+  const running = status.members.filter((member) => member.alive).length;
+  return running < status.quorumSize && waitedMs > limitMs.reports;
+}

@@ -1,0 +1,53 @@
+/** A cluster for tests of planned stops. It reports what the test says, and time passes only in waits. */
+import type { TurnResult } from '../../../../cluster-node/contract/maintenance.ts';
+import type { NodePort } from '../../monitoring/live/node-port.ts';
+import { type ClusterStatus, clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
+import { type Change, type Example, NOW, observedExample } from '../../monitoring/status/observed-example.ts';
+import { LeaderChanges } from '../../monitoring/telemetry/leader-changes.ts';
+import { Observations } from '../../monitoring/telemetry/observations.ts';
+
+export const down = (state: 'stopped' | 'restarting'): Change => ({ service: { state, pid: null }, sample: false });
+
+export class ScriptedCluster implements NodePort {
+  /** Calls to agents, waits, and what the test adds. */
+  readonly happened: string[] = [];
+  readonly observations = new Observations();
+  readonly clock = () => this.nowUnixMs;
+  readonly leaders = new LeaderChanges(this.clock);
+  nowUnixMs = NOW;
+  example: Example;
+  /** What it is like after the next wait. */
+  next: Example | undefined;
+  isOfEarlierRelease = false;
+  /** What the nodes say when they are asked for the turn. */
+  answer = (): TurnResult => ({ kind: 'done', isChanged: true, turnId: 't' });
+
+  readonly agents = {
+    call: async (_hostId: string, name: string) => {
+      this.happened.push(name);
+      return this.answer();
+    },
+  } as NodePort['agents'];
+
+  constructor(example: Example) {
+    this.example = example;
+    this.observations.waitFor = async (probe, wait) => {
+      const found = probe();
+      if (found !== null) return found;
+      this.happened.push('waits');
+      this.nowUnixMs += wait.timeoutMs;
+      this.example = this.next ?? this.example;
+      return probe() ?? (wait.hasProgressed?.() ? this.observations.waitFor(probe, wait) : null);
+    };
+  }
+
+  readonly status = (): ClusterStatus => {
+    const observed = observedExample(this.example);
+    const { nowUnixMs, isOfEarlierRelease } = this;
+    const seen = [...observed.observations].map(([nodeId, one]) => {
+      const sample = one.sample && { ...one.sample, ...(!isOfEarlierRelease && { guardsStops: true }) };
+      return [nodeId, { ...one, sample, observedAtUnixMs: one.observedAtUnixMs + nowUnixMs - NOW }] as const;
+    });
+    return clusterStatusOf({ ...observed, nowUnixMs, observations: new Map(seen) });
+  };
+}

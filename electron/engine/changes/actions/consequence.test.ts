@@ -1,0 +1,271 @@
+import { describe, expect, it } from 'vitest';
+import { type Action, consequenceSchema } from '../../../contract/actions.ts';
+import { between, bridge, isolate } from '../../../contract/partitions.ts';
+import { type Change, type Example, nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
+import { consequenceOf } from './consequence.ts';
+
+const clusterId = 'c-00000001';
+const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };
+const minority: Change = { sample: { quorumConnected: false, believedLeader: 0, leaderBallot: 0 } };
+const onNode = (kind: 'nodeStart' | 'nodeStop' | 'nodeRestart' | 'nodeKill', slot: number): Action => ({
+  kind,
+  clusterId,
+  nodeId: nodeIdOf(slot),
+});
+const failover = (slot: number): Action => ({ kind: 'failover', clusterId, target: nodeIdOf(slot) });
+const cut = (links: Extract<Action, { kind: 'partition' }>['links']): Action => ({
+  kind: 'partition',
+  clusterId,
+  links,
+  ttlMs: 30_000,
+});
+const consequence = (example: Example, action: Action) =>
+  consequenceSchema.parse(consequenceOf(observedExample(example), action));
+
+it('does not count a node whose disk hangs, and says so', () => {
+  expect(consequence({ voters: 3, change: { 3: { isDiskHanging: true } } }, onNode('nodeStop', 2))).toMatchObject({
+    before: { working: 2, tolerates: 0 },
+    after: { writable: false },
+    warnings: expect.arrayContaining([expect.stringContaining('node-3 is not voting, because its disk hangs')]),
+  });
+});
+
+it('predicts that the restart of a frozen node brings the quorum back, but not that of one whose disk is full', () => {
+  const frozen = (slot: number): Change => ({ sample: false, answeredPid: 100 + slot });
+  const restart = (second: Change) =>
+    consequence({ voters: 3, change: { 1: minority, 2: second, 3: frozen(3) } }, onNode('nodeRestart', 2));
+  expect(restart(frozen(2))).toMatchObject({ before: { writable: false }, after: { working: 2, writable: true } });
+  expect(restart({ sample: { votes: false } }).after.writable).toBe(false);
+  // Its peers hear it, so it may still vote.
+  expect(restart({ ...frozen(2), isHeard: true }).result).toBeUndefined();
+});
+
+it('asks for no consent to an outage before a start, although the quorum is unknown', () => {
+  const silent = { ageMs: 9000 };
+  const example = { voters: 5, change: { 1: silent, 2: stopped, 3: silent, 4: silent, 5: silent } };
+  expect(consequence(example, onNode('nodeStart', 2))).toMatchObject({
+    before: { writable: null },
+    after: { writable: null },
+    consent: { outage: false },
+  });
+});
+
+it('predicts that disarming lets puts through, unless the quota is reached too', () => {
+  const under = (...kinds: readonly ('activated' | 'memoryShort')[]) =>
+    consequence(
+      { voters: 3, change: { 2: { sample: { activeAlarms: kinds.map((kind) => ({ kind, text: '' })) } } } },
+      { kind: 'alarmsDisarm', clusterId },
+    );
+  expect(under('activated').result).toBe('Puts are accepted again.');
+  expect(under('activated', 'memoryShort').result).toBeUndefined();
+  expect(under('activated', 'memoryShort').warnings).toEqual([expect.stringMatching(/^Puts stay refused at node-2/)]);
+});
+
+describe('refusals', () => {
+  it('recommends starting a stopped node that should lead', () => {
+    const told = consequence({ voters: 3, change: { 2: stopped } }, failover(2));
+    expect(told.remedies).toMatchObject([{ kind: 'startNode', node: 'node-2' }]);
+  });
+
+  it.each<[string, Example, Action, string]>([
+    ['nothing to kill', { voters: 3, change: { 2: stopped } }, onNode('nodeKill', 2), 'node-2 has no process to kill.'],
+    [
+      'host lost',
+      { voters: 3, change: { 2: { ageMs: 9000 } }, unaskable: [2] },
+      onNode('nodeStop', 2),
+      'host-2 cannot be reached now, so nothing can be done to node-2 on it.',
+    ],
+    ['target down', { voters: 3, change: { 2: stopped } }, failover(2), 'node-2 does not run.'],
+    [
+      'target cut off',
+      { voters: 3, change: { 2: minority } },
+      failover(2),
+      'node-2 does not reach a quorum: it is cut off.',
+    ],
+    [
+      'no leader',
+      { voters: 3, change: { 1: minority, 2: minority, 3: minority } },
+      failover(2),
+      'There is no leader that could hand over. None of the 3 nodes works, writes need 2. node-1, node-2 and node-3 are cut off from the quorum.',
+    ],
+    ['unknown member', { voters: 3 }, cut([{ from: 1, to: 9 }]), 'There is no member 1 → 9.'],
+    ['link to itself', { voters: 3 }, cut([{ from: 1, to: 1 }]), 'A node cannot be cut off from itself.'],
+    [
+      'nobody to hold it',
+      { voters: 3, unaskable: [1, 2] },
+      cut([{ from: 1, to: 2 }]),
+      'Cannot cut node-1 → node-2: neither end is running and reachable.',
+    ],
+    [
+      'no such fault',
+      { voters: 3 },
+      { kind: 'heal', clusterId, faultId: 'f-99999999' },
+      'There is no fault f-99999999 on orders.',
+    ],
+    [
+      'wrong name',
+      { voters: 3 },
+      { kind: 'clusterDestroy', clusterId, confirmName: 'ordres' },
+      "Type the cluster's name, orders, to confirm: its data is deleted.",
+    ],
+    ['no such node', { voters: 3 }, onNode('nodeStop', 9), 'There is no node n-00000009 in orders.'],
+  ])('%s', (_, example, action, reason) => {
+    expect(consequence(example, action).refusals).toEqual([reason]);
+  });
+});
+
+describe('what is there already', () => {
+  it.each<[string, Example, Action, string]>([
+    ['stopped', { voters: 3, change: { 2: stopped } }, onNode('nodeStop', 2), 'node-2 is stopped'],
+    ['running', { voters: 3 }, onNode('nodeStart', 2), 'node-2 runs'],
+    ['running', { voters: 3 }, { kind: 'nodesStart', clusterId, nodeIds: [nodeIdOf(2)] }, 'node-2 runs'],
+    ['leading', { voters: 3 }, failover(1), 'node-1 leads'],
+  ])('%s: nothing is run, and that is said', (_, example, action, what) => {
+    const told = consequence(example, action);
+    expect(told).toMatchObject({ refusals: [], runs: [], expectedUnavailabilityMs: 0, undo: null });
+    expect(told.warnings).toEqual([`${what} already; nothing to do.`]);
+    expect(told.after).toEqual(told.before);
+  });
+
+  it('is not a node that runs, but not as it should', () => {
+    const orphan: Change = { service: { reason: 'its supervisor is gone' } };
+    expect(consequence({ voters: 3, change: { 2: orphan } }, onNode('nodeStart', 2)).runs).toHaveLength(1);
+  });
+});
+
+describe('what would happen', () => {
+  it('a follower stops: nothing is interrupted, the margin shrinks', () => {
+    expect(consequence({ voters: 3 }, onNode('nodeStop', 3))).toMatchObject({
+      refusals: [],
+      warnings: ['Afterwards no further failure is tolerated.'],
+      runs: [{ host: 'host-3', what: 'stop node-3 and its supervisor; its data stays' }],
+      before: { working: 3, size: 2, voters: 3, tolerates: 1, writable: true },
+      after: { working: 2, size: 2, voters: 3, tolerates: 0, writable: true },
+      predictedLeader: nodeIdOf(1),
+      expectedUnavailabilityMs: 0,
+      undo: 'Start node-3.',
+    });
+  });
+
+  it('the leader is killed: an election, by whoever is left', () => {
+    const told = consequence({ voters: 3 }, onNode('nodeKill', 1));
+    expect(told).toMatchObject({ predictedLeader: null, expectedUnavailabilityMs: 350, refusals: [] });
+    expect(told.warnings).toEqual([
+      'node-1 leads. Writes stop for about 350 ms, until node-2 or node-3 leads.',
+      'The supervisor of node-1 restarts it automatically. It is back after about 2 s; until then the cluster tolerates fewer failures.',
+      'Until then no further failure is tolerated.',
+    ]);
+    expect(told.undo).toBeNull();
+  });
+
+  it('the last spare stops: loud, but not refused; nothing brings writes back by itself', () => {
+    const told = consequence({ voters: 3, change: { 3: stopped } }, onNode('nodeStop', 2));
+    expect(told).toMatchObject({
+      refusals: [],
+      expectedUnavailabilityMs: null,
+      after: { tolerates: -1, writable: false },
+    });
+    expect(told.warnings[0]).toBe('Writes stop: 1 of 3 voters would work together, 2 are needed.');
+  });
+
+  it('a quorum that needs several nodes is back when they are started together', () => {
+    const lost = { voters: 5, change: { 1: minority, 2: stopped, 3: stopped, 4: stopped, 5: stopped } };
+    const nodeIds = [2, 3, 4].map(nodeIdOf);
+    expect(consequence(lost, onNode('nodeStart', 2)).after.writable).toBe(false);
+    expect(consequence(lost, { kind: 'nodesStart', clusterId, nodeIds })).toMatchObject({
+      refusals: [],
+      before: { working: 1, writable: false },
+      after: { working: 4, writable: true },
+      runs: [{ host: 'host-2' }, { host: 'host-3' }, { host: 'host-4' }],
+      undo: 'Stop node-2, node-3 and node-4.',
+    });
+  });
+
+  it('a kill without a spare comes back with the restart', () => {
+    const told = consequence({ voters: 3, change: { 3: stopped } }, onNode('nodeKill', 2));
+    expect(told.expectedUnavailabilityMs).toBe(1800);
+  });
+
+  it('leadership moves within two round trips', () => {
+    expect(consequence({ voters: 3 }, failover(3))).toMatchObject({
+      refusals: [],
+      predictedLeader: nodeIdOf(3),
+      expectedUnavailabilityMs: 11,
+      undo: 'Move leadership back to node-1.',
+      runs: [{ host: 'host-1', what: 'node-1 hands leadership to node-3' }],
+    });
+  });
+
+  it('the leader is isolated: the others elect, it falls behind', () => {
+    const links = isolate(1, [1, 2, 3]);
+    const told = consequence({ voters: 3 }, cut(links));
+    expect(told).toMatchObject({
+      refusals: [],
+      after: { working: 2, tolerates: 0, writable: true },
+      expectedUnavailabilityMs: 350,
+      predictedLeader: null,
+      cutLinks: links,
+    });
+    expect(told.warnings).toContain(
+      'node-1 loses its quorum. Writes stop for about 350 ms, until node-2 or node-3 leads.',
+    );
+    expect(told.runs[0]).toEqual({
+      host: 'host-1',
+      what: 'node-1 sets the fault to end in 30 s, then drops what it sends to node-2 and node-3 and what it receives from node-2 and node-3',
+    });
+  });
+
+  it('a bridge leaves the leader its quorum', () => {
+    const told = consequence({ voters: 5 }, cut(bridge(3, [1, 2, 3, 4, 5])));
+    expect(told).toMatchObject({ predictedLeader: nodeIdOf(1), expectedUnavailabilityMs: 0, after: { working: 3 } });
+    expect(told.warnings).toContain(
+      'node-4 and node-5 are cut off from the leader until it heals, but keep up through other nodes.',
+    );
+  });
+
+  it('only nodes without any way to the leader fall behind', () => {
+    const told = consequence({ voters: 5 }, cut([...isolate(5, [1, 2, 3, 4, 5]), ...between([[1], [4]])]));
+    expect(told.warnings).toContain('node-5 falls behind until it heals.');
+    expect(told.warnings).toContain(
+      'node-4 is cut off from the leader until it heals, but keeps up through other nodes.',
+    );
+  });
+
+  it('all apart: nobody writes until it heals', () => {
+    const told = consequence({ voters: 3 }, cut(between([[1], [2], [3]])));
+    expect(told).toMatchObject({
+      expectedUnavailabilityMs: null,
+      after: { working: 1, writable: false, tolerates: -1 },
+    });
+  });
+
+  it('healing brings back whom the fault cut off, and counts what is silent because of it as heard again', () => {
+    const silent = (slots: number[]) =>
+      slots.map((memberSlot) => ({ memberSlot, connected: true, roundTripMs: null, heardMsAgo: 9000, decidedUpTo: 1 }));
+    const example: Example = {
+      voters: 3,
+      partition: [[1, 2], [3]],
+      change: { 3: { sample: { quorumConnected: false, peers: silent([1, 2]) } } },
+    };
+    const told = consequence(example, { kind: 'heal', clusterId, faultId: 'f-00000001' });
+    expect(told).toMatchObject({ before: { working: 2 }, after: { working: 3, tolerates: 1 }, refusals: [] });
+    expect(consequence(example, { kind: 'healAll', clusterId })).toMatchObject({ after: { working: 3 } });
+  });
+
+  it('says what it does not know', () => {
+    const example: Example = { voters: 3, change: { 3: { ageMs: 9000 } }, unaskable: [3] };
+    const told = consequence(example, onNode('nodeStop', 2));
+    expect(told).toMatchObject({ before: { writable: true, working: 2 }, after: { writable: null }, refusals: [] });
+    expect(told.warnings).toEqual([
+      'Writes may stop: 1 of 3 voters would work together, 2 are needed.',
+      'node-3 is not reporting; the figures count only the other nodes.',
+    ]);
+  });
+
+  it('destroying says whose data goes', () => {
+    const told = consequence({ voters: 3 }, { kind: 'clusterDestroy', clusterId, confirmName: 'orders' });
+    expect(told).toMatchObject({ refusals: [], undo: null, after: { working: 0, writable: false } });
+    expect(told.warnings).toContain('The data of orders is deleted on every node (12 keys).');
+    expect(told.warnings).toContainEqual(expect.stringContaining('any earlier ones on its hosts are deleted'));
+  });
+});

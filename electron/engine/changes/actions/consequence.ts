@@ -1,0 +1,116 @@
+/**
+ * Computes what an action would do: which voters would still run, which links would be cut, who could lead, and how
+ * long writes would stop. Pure. Impossible actions are refused. Dangerous ones only get a warning, because Synod is
+ * also for breaking a cluster on purpose. An action whose goal is already reached is not refused; it does nothing.
+ */
+
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import type { Action, Consequence } from '../../../contract/actions.ts';
+import type { Consent } from '../../../contract/consent.ts';
+import type { Survival } from '../../../contract/survival.ts';
+import { type ClusterStatus, clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
+import { availabilityAt, connectivityNow, quorumFigures } from '../../monitoring/status/connectivity.ts';
+import { CutLinks } from '../../monitoring/status/links.ts';
+import { maintenanceCautions, maintenanceOf } from '../../monitoring/status/maintenance.ts';
+import { hangingDisks } from '../../monitoring/status/node-words.ts';
+import type { ObservedCluster } from '../../monitoring/status/observed-cluster.ts';
+import { risksIn, survivalNow } from '../../monitoring/status/survival.ts';
+import { objections } from '../../state/failures/pure/advice.ts';
+import { consentOf } from '../runner/consent.ts';
+import type { Draft } from './draft.ts';
+import { NO_CLIENT_SERVED, servesNoClient } from './faults/traffic.ts';
+import { kindOf } from './registry.ts';
+import { stepsOf } from './steps.ts';
+
+type Foreseen = Consequence & { readonly consent: Consent };
+
+export function consequenceOf(observed: ObservedCluster, action: Action): Foreseen {
+  const status = clusterStatusOf(observed);
+  const already = alreadyThere(status, action);
+  const draft = already === null ? kindOf(action).consequence(status, action) : nothingToDo(status, already);
+  const runs = draft.runs ?? stepsOf(status, action).flatMap(({ says }) => says);
+  return { ...completed(status, draft), runs, words: wordsOf(status, action) };
+}
+
+/** The consent to compare with the given one. undefined: the action cannot do worse than was shown. */
+export function consentToCheck({ before, after, consent }: Consequence): Consent | undefined {
+  return consent?.outage || consent?.abandons !== undefined || after.working < before.working ? consent : undefined;
+}
+
+/** "node-2 leads already; nothing to do." null: there is something to do, or that is unknown. */
+export function alreadyThere(status: ClusterStatus, action: Action): string | null {
+  const what = kindOf(action).already?.(status, action) ?? null;
+  return what === null ? null : `${what} already; nothing to do.`;
+}
+
+export function wordsOf(status: ClusterStatus, action: Action): Consequence['words'] {
+  const kind = kindOf(action);
+  const own = kind.words?.(status, action);
+  const title = kind.title(status, action);
+  const targetId = 'nodeId' in action ? action.nodeId : action.clusterId;
+  return { title, run: title, targetId, tone: 'plain', ...own };
+}
+
+function nothingToDo(status: ClusterStatus, already: string): Draft {
+  const after = connectivityNow(status);
+  return { refusals: [], warnings: [already], runs: [], after, interruptionMs: 0, quorumBackMs: null, undo: null };
+}
+
+function completed(status: ClusterStatus, draft: Draft): Omit<Foreseen, 'words' | 'runs'> {
+  const before = quorumFigures(connectivityNow(status), status);
+  const after = quorumFigures(draft.after, status);
+  const availability = availabilityAt(draft.after, status.quorumSize);
+  const predicted = status.members.find((member) => member.memberSlot === availability.leader);
+  const unheard = status.members.filter((member) => member.alive === null).map((member) => member.name);
+  const warnings = [...draft.warnings];
+  const serving = status.working.filter((slot) => draft.after.alive.includes(slot));
+  const mayStopWrites = () => !draft.onlyStarts && before.writable !== false && after.writable !== true;
+  if (mayStopWrites()) warnings.unshift(quorumLoss(after));
+  else if (after.writable && servesNoClient(status, draft)) {
+    after.writable = null;
+    warnings.unshift(`Writes may stop: ${NO_CLIENT_SERVED}.`);
+  } else if (after.writable && draft.stopsVoter && draft.after.cut.length > 0 && serving.length < status.quorumSize) {
+    after.writable = null;
+    warnings.unshift('Writes may stop: not all nodes that remain reach the present leader.');
+  } else if (after.writable && after.tolerates === 0 && before.tolerates > 0)
+    warnings.push(`${draft.quorumBackMs === null ? 'Afterwards' : 'Until then'} no further failure is tolerated.`);
+  else if (after.writable && after.tolerates > 0) warnings.push(...newRisks(status, draft));
+  if (after.working < before.working) warnings.push(...maintenanceCautions(status).map(({ cause }) => cause));
+  warnings.push(...hangingDisks(status));
+  if (unheard.length > 0)
+    warnings.push(
+      `${listed(unheard)} ${unheard.length === 1 ? 'is' : 'are'} not reporting; the figures count only the other nodes.`,
+    );
+  return {
+    ...objections(draft.refusals, warnings),
+    ...(draft.result !== undefined && { result: draft.result }),
+    before,
+    after,
+    predictedLeader: predicted?.nodeId ?? null,
+    expectedUnavailabilityMs: after.writable === true ? draft.interruptionMs : draft.quorumBackMs,
+    undo: draft.undo,
+    cutLinks: draft.cutLinks ?? [],
+    consent: {
+      ...consentOf(status, {
+        outage: draft.stopsAll || mayStopWrites(),
+        serving,
+      }),
+      maintenance: maintenanceOf(status)?.nodeId,
+      ...(draft.abandons !== undefined && { abandons: draft.abandons, serving: [] }),
+    },
+  };
+}
+
+/** The racks and sites that the cluster can lose now, but not after the action. */
+function newRisks(status: ClusterStatus, { after, quorumBackMs }: Draft): string[] {
+  const before = survivalNow(status);
+  const isNew = ({ key, stopsWrites }: Survival) =>
+    stopsWrites.some((value) => before.some((one) => one.key === key && !one.stopsWrites.includes(value)));
+  const survival = survivalNow(status, { working: after.alive, cut: new CutLinks(after.cut) });
+  return risksIn(survival.filter(isNew), quorumBackMs === null ? 'Afterwards' : 'Until then');
+}
+
+function quorumLoss(after: Consequence['after']): string {
+  const working = `${after.working} of ${after.voters} voters would work together, ${after.size} ${after.size === 1 ? 'is' : 'are'} needed.`;
+  return after.writable === null ? `Writes may stop: ${working}` : `Writes stop: ${working}`;
+}

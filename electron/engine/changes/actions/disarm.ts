@@ -1,0 +1,49 @@
+/** Ends the alarms that clients have activated. An alarm that a node raises itself ends only with its cause. */
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
+import { connectivityNow } from '../../monitoring/status/connectivity.ts';
+import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+import { follow } from '../runner/follow.ts';
+import type { ActionKind, ActionOf } from './action-kind.ts';
+
+export const alarmsDisarm: ActionKind<ActionOf<'alarmsDisarm'>> = {
+  recordedAs: 'alarmsDisarm',
+  title: ({ cluster }) => `Disarm the alarms of ${cluster.name}`,
+  words: () => ({ run: 'Disarm' }),
+  alias: 'nospace corrupt clear puts refused',
+  offers: (status) => (isArmed(status) ? [{ kind: 'alarmsDisarm', clusterId: status.cluster.clusterId }] : []),
+  consequence: (status) => {
+    const warnings = stayingAlarms(status);
+    return {
+      refusals: isServing(status) === false ? ['Only a quorum can disarm an alarm.', ...nextStepsOf(status)] : [],
+      warnings: isArmed(status) ? warnings : ['No node reports an alarm that a client has activated.', ...warnings],
+      ...(isArmed(status) && warnings.length === 0 && { result: 'Puts are accepted again.' }),
+      runs: [],
+      after: connectivityNow(status),
+      interruptionMs: 0,
+      quorumBackMs: null,
+      undo: null,
+    };
+  },
+  // The change that it would wait for may be held up by the alarm.
+  waitsForNobody: true,
+  async run({ disarm, nodes }, { signal }, { clusterId }) {
+    const ended = await disarm(clusterId);
+    await follow(nodes, { clusterId, timeoutMs: limitMs.reports, signal }, (status) => !isArmed(status) || null);
+    const outcome = ended.length === 0 ? 'No activated alarm is left.' : `Disarmed ${listed(ended)}.`;
+    return [outcome, ...stayingAlarms(nodes.status(clusterId))].join(' ');
+  },
+};
+
+function isArmed({ members }: ClusterStatus): boolean {
+  return members.some(({ sample }) => sample?.activeAlarms.some(({ kind }) => kind === 'activated'));
+}
+
+function stayingAlarms({ members }: ClusterStatus): string[] {
+  const full = members.filter(({ sample }) => sample?.activeAlarms.some(({ kind }) => kind === 'memoryShort'));
+  if (full.length === 0) return [];
+  return [
+    `Puts stay refused at ${listed(full.map(({ name }) => name))}: the alarm of the quota ends only when there is room again.`,
+  ];
+}

@@ -1,0 +1,33 @@
+import type { FaultLayer } from '../../../../cluster-node/contract/fault-description.ts';
+import type { Consequence } from '../../../contract/actions.ts';
+import type { Consent } from '../../../contract/consent.ts';
+import type { Connectivity } from '../../monitoring/status/connectivity.ts';
+import { type Advice } from '../../state/failures/pure/advice.ts';
+
+/** The part of a consequence that depends on the kind of action. */
+export interface Draft {
+  readonly refusals: readonly Advice[];
+  readonly warnings: readonly string[];
+  /** What it mends, beyond what the figures show. */
+  readonly result?: string;
+  /** Missing: what its steps say. */
+  readonly runs?: Consequence['runs'];
+  readonly after: Connectivity;
+  /** It runs through `stopVoter`, which counts only the nodes that work with the present leader. */
+  readonly stopsVoter?: true;
+  /** All nodes are down on the way to `after`. */
+  readonly stopsAll?: boolean;
+  /** It takes nothing from clients, even if the quorum is unknown. */
+  readonly onlyStarts?: true;
+  readonly abandons?: Consent['abandons'];
+  /** How long writes stop although a quorum remains. */
+  readonly interruptionMs: number;
+  /** How long until a lost quorum returns by itself. null: it does not. */
+  readonly quorumBackMs: number | null;
+  readonly undo: string | null;
+  /** Member slots of the nodes that may serve no client afterwards. */
+  readonly shutsOut?: readonly number[];
+  /** For a fault of the network. */
+  readonly actsIn?: FaultLayer;
+  readonly cutLinks?: Consequence['cutLinks'];
+}

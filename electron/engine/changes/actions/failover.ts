@@ -1,0 +1,102 @@
+/** Hands leadership over to a chosen node. */
+
+import { faultName } from '../../../../cluster-node/contract/fault.ts';
+import { healthOf } from '../../monitoring/status/cluster-health.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import { availabilityAt, connectivityNow } from '../../monitoring/status/connectivity.ts';
+import { isInLeaderSite } from '../../monitoring/status/leader-site.ts';
+import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
+import { type MemberStatus, votes } from '../../monitoring/status/member-status.ts';
+import { isCutByFault } from '../../monitoring/status/node-words.ts';
+import { waysBack } from '../../monitoring/status/ways-back.ts';
+import { type Advice, advice } from '../../state/failures/pure/advice.ts';
+import type { ActionKind, ActionOf } from './action-kind.ts';
+import { nobodyLeads, runFailover } from './hand-over.ts';
+import { nameOf, nodesNotDown, onNode, runsOn, unaskable } from './on-node.ts';
+
+export const failover: ActionKind<ActionOf<'failover'>> = {
+  recordedAs: 'failover',
+  title: (status, { target }) => `Move leadership to ${nameOf(status, target)}`,
+  words: (status, { target }) => ({
+    title: `Make ${nameOf(status, target)} the leader`,
+    run: 'Move leader',
+    targetId: target,
+  }),
+  alias: 'failover fail over move leadership handover switch promote primary master',
+  offers: (status) => {
+    const { clusterId } = status.cluster;
+    return nodesNotDown(status)
+      .filter(({ memberSlot }) => memberSlot !== status.leader?.memberSlot)
+      .map(({ nodeId }) => ({ kind: 'failover', clusterId, target: nodeId }));
+  },
+  already: ({ members, leader }, { target }) => {
+    const member = members.find((one) => one.nodeId === target);
+    return member && member.memberSlot === leader?.memberSlot ? `${member.name} leads` : null;
+  },
+  consequence: (status, action) =>
+    onNode(status, action.target, (target) => {
+      const leader = status.members.find((member) => member.memberSlot === status.leader?.memberSlot);
+      return {
+        refusals: refusals(status, target, leader),
+        warnings: [...farBehind(status, target, leader), ...outsideSite(status, target)],
+        runs: leader ? [runsOn(status, leader, `${leader.name} hands leadership to ${target.name}`)] : [],
+        after: { ...connectivityNow(status), leader: target.memberSlot },
+        interruptionMs: transferMs(leader, target),
+        quorumBackMs: null,
+        undo: leader ? `Move leadership back to ${leader.name}.` : null,
+      };
+    }),
+  clashesWith: (_, running) => running.kind === 'failover',
+  run: ({ nodes }, run, action) => runFailover(nodes, run, { ...action, isChosen: true }),
+};
+
+function refusals(status: ClusterStatus, target: MemberStatus, leader: MemberStatus | undefined): Advice[] {
+  if (!leader) return [nobodyLeads(status)];
+  if (maintenanceOf(status)?.nodeId === target.nodeId) {
+    const host = status.hosts.get(target.hostId)?.name;
+    return [advice(`${target.name} is in maintenance, so it does not lead.`, { kind: 'endMaintenance', host })];
+  }
+  if (target.alive === null) return [`${target.name} is not reporting, so it is unknown whether it could lead.`];
+  const candidates = availabilityAt(connectivityNow(status), status.quorumSize).candidates;
+  if (!target.sample?.quorumConnected || !candidates.includes(target.memberSlot)) return [whyUnfit(status, target)];
+  return unaskable(status, leader);
+}
+
+/** Why a node on a reporting host cannot lead. */
+function whyUnfit(status: ClusterStatus, target: MemberStatus): Advice {
+  const { name } = target;
+  const cluster = status.cluster.name;
+  const heal = { kind: 'healFaults', cluster } as const;
+  const [fault] = target.disabledBy;
+  if (target.pausedBy !== null) return advice(`${name} is paused. Heal that fault first.`, heal);
+  if (fault)
+    return advice(`${name} is disabled by an injected fault (${faultName(fault.kind)}). Heal that fault first.`, heal);
+  if (!target.alive) return advice(`${name} does not run.`, { kind: 'startNode', cluster, node: name });
+  if (target.standing !== 'voter' || !votes(target)) return `${name} is not voting, so it cannot lead.`;
+  if (status.working.length < status.quorumSize)
+    return advice(`${name} cannot take over without a quorum. ${healthOf(status).detail}`, ...waysBack(status));
+  return advice(`${name} does not reach a quorum: it is cut off.`, ...(isCutByFault(target, status) ? [heal] : []));
+}
+
+function outsideSite(status: ClusterStatus, target: MemberStatus): string[] {
+  const site = status.cluster.settings?.leaderSite;
+  if (site === undefined || isInLeaderSite(status, target)) return [];
+  return [
+    `${target.name} is outside the preferred site ${site}. It leads until it fails, restarts, or leadership is moved again.`,
+  ];
+}
+
+const FAR_BEHIND_SLOTS = 10_000;
+
+function farBehind(status: ClusterStatus, target: MemberStatus, leader: MemberStatus | undefined): string[] {
+  const behind = (leader?.sample?.decidedUpTo ?? 0) - (target.sample?.decidedUpTo ?? 0);
+  return behind > FAR_BEHIND_SLOTS && status.leader
+    ? [`${target.name} is ${behind.toLocaleString('en')} slots behind: writes wait until it has caught up.`]
+    : [];
+}
+
+/** About two round trips between the two: one brings the target up to date, the other is its phase 1. */
+function transferMs(leader: MemberStatus | undefined, target: MemberStatus): number {
+  const seen = leader?.sample?.peers.find((peer) => peer.memberSlot === target.memberSlot)?.roundTripMs ?? 1;
+  return Math.ceil(2 * seen + 10);
+}

@@ -1,0 +1,183 @@
+/** The action for a fault between clients and nodes. Each node holds it, or the kernel of its host. */
+import { type Fault, type FaultOf, faultSchema, faultTitle } from '../../../../../cluster-node/contract/fault.ts';
+import { type FaultLayer, layerWords } from '../../../../../cluster-node/contract/fault-description.ts';
+import { layersOf } from '../../../../../cluster-node/contract/fault-kinds.ts';
+import { EVERYWHERE, isNetwork } from '../../../../../cluster-node/contract/fault-traffic.ts';
+import { clientAddressOf, isWildcard } from '../../../../../cluster-node/contract/node-addresses.ts';
+import { formatDuration, listed } from '../../../../../cluster-node/contract/wording.ts';
+import { networkFields } from '../../../../contract/host-network.ts';
+import type { FaultNature } from '../../../monitoring/faults/pure/fault-state.ts';
+import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
+import { availabilityAt, connectivityNow } from '../../../monitoring/status/connectivity.ts';
+import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
+import type { FleetHost } from '../../../monitoring/status/observed-cluster.ts';
+import { FailureError } from '../../../state/failures/failure.ts';
+import type { OperationRun } from '../../../state/operations/operations.ts';
+import type { ActionKind, ActionOf, ActionPort, FaultKind } from '../action-kind.ts';
+import type { Draft } from '../draft.ts';
+import { whyIdle } from '../holders.ts';
+import { injectFault, undoOf } from '../inject.ts';
+import { noSuchNode, refused, runsOn, unaskable } from '../on-node.ts';
+import { PROVE } from '../prove-cut.ts';
+import { proveBite } from './prove-bite.ts';
+import { described, hasRoot, layerNotes, needsRoot, proofs, sourcesOf, sshPortOf, summaryOf } from './traffic.ts';
+
+type Kind = Extract<Fault, { clients: unknown }>['kind'];
+type Order = ActionOf<Kind>;
+type Named = readonly { readonly name: string }[];
+
+/** Calls are likely to time out if this share of the packets is lost in each direction. */
+const HOPELESS_LOSS = 0.3;
+const LOOPBACK = ['127.0.0.1', '::1'];
+
+function title(status: ClusterStatus, order: Order): string {
+  return `${described(order).verb} ${whose(order, targetsOf(status, order))}`;
+}
+
+export const faultOnClients: ActionKind<Order> & FaultKind<Kind> = {
+  recordedAs: 'faultInject',
+  title,
+  words: (status, order) => ({
+    title: `${title(status, order)} for ${formatDuration(order.ttlMs)}`,
+    run: faultTitle(order.kind),
+    targetId: order.nodeIds.join(' '),
+    tone: 'fault',
+  }),
+  // Nodes and clients are chosen in a form.
+  offers: () => [],
+  alias: '',
+  consequence,
+  nature: (fault, { nodeId, alsoOn = [], members }) =>
+    natureOf(
+      fault,
+      members.filter((one) => one.nodeId === nodeId || alsoOn.includes(one.nodeId)),
+    ),
+  run: inject,
+};
+
+function targetsOf({ members }: ClusterStatus, { nodeIds }: Order): MemberStatus[] {
+  return members.filter(({ nodeId }) => nodeIds.includes(nodeId));
+}
+
+function whose({ clients = [] }: Pick<Order, 'clients'>, nodes: Named): string {
+  const names = listed(nodes.map(({ name }) => name)) || 'no node';
+  return clients.length === 0 ? `all clients of ${names}` : `clients of ${names} from ${listed(clients)}`;
+}
+
+function layerOf(status: ClusterStatus, { kind, actsIn }: Order): FaultLayer {
+  return actsIn ?? layersOf(kind).find((layer) => layer === 'node' || hasRoot(status)) ?? 'kernel';
+}
+
+function shutsOutClients(fault: Order | FaultOf<Kind>): boolean {
+  const { clients = [] } = fault;
+  const lost = described(fault).loses(fault);
+  const hitsAll = clients.length === 0 || clients.some((network) => network.endsWith('/0'));
+  return hitsAll && (lost === 'all' || lost >= HOPELESS_LOSS);
+}
+
+function natureOf(fault: FaultOf<Kind>, nodes: Named): FaultNature {
+  const { kind, actsIn } = fault;
+  const title = `${whose(fault, nodes)} (${summaryOf(fault, actsIn)})`;
+  return { kind, links: [], pausesNodes: false, title, actsIn, shutsOutClients: shutsOutClients(fault) };
+}
+
+function hostsNamed({ fleet = [] }: ClusterStatus, clients: readonly string[] = []): FleetHost[] {
+  return fleet.filter(({ name, hostId }) => clients.some((one) => [name, hostId].includes(one.toLowerCase())));
+}
+
+function addressesOf(host: FleetHost): string[] {
+  const all = [host.address, ...networkFields.flatMap((field) => host[field] ?? [])];
+  return [...new Set(all.filter((address) => !isWildcard(address)))];
+}
+
+function knownAs(host: FleetHost): string {
+  const addresses = addressesOf(host);
+  const known = `${host.name} is known as ${listed(addresses)}.`;
+  return addresses.every((address) => address.startsWith('127.'))
+    ? `${known} Clients on a loopback host usually connect from 127.0.0.1; name that address to hit them at every node.`
+    : known;
+}
+
+function flawOf(status: ClusterStatus, order: Order): string | null {
+  const layer = layerOf(status, order);
+  const missing = order.nodeIds.find((id) => !status.members.some(({ nodeId }) => nodeId === id));
+  if (missing) return noSuchNode(status, missing);
+  const unknown = order.clients?.find((one) => !isNetwork(one) && hostsNamed(status, [one]).length === 0);
+  if (unknown) return `"${unknown}" is neither an IP address, nor a network, nor one of this console's hosts.`;
+  if (!layersOf(order.kind).includes(layer)) return `"${faultTitle(order.kind)}" cannot act ${layerWords[layer]}.`;
+  return layer === 'kernel' && !hasRoot(status) ? needsRoot(status, 'clients can be cut off, slowed and reset') : null;
+}
+
+function consequence(status: ClusterStatus, order: Order): Draft {
+  const flaw = flawOf(status, order);
+  if (flaw !== null) return refused(status, flaw);
+  const [actsIn, targets, now] = [layerOf(status, order), targetsOf(status, order), connectivityNow(status)];
+  const deadline = `a deadline in ${formatDuration(order.ttlMs)}`;
+  return {
+    refusals: targets.flatMap((member) =>
+      actsIn === 'node' && member.alive !== true
+        ? `${member.name} ${whyIdle(status, member)}, so it cannot take the fault.`
+        : unaskable(status, member),
+    ),
+    warnings: [
+      layerNotes[actsIn],
+      'Requests of these clients may fail although the cluster keeps writing.',
+      ...hostsNamed(status, order.clients).map(knownAs),
+      ...(order.clients?.length
+        ? ['Behind an SSH tunnel, a proxy or NAT, a node sees that address, not that of the client.']
+        : []),
+    ],
+    runs: targets.map((member) =>
+      runsOn(status, member, `${deadline}, then on port ${member.clientPort}: ${summaryOf(order, actsIn)}`),
+    ),
+    after: now,
+    interruptionMs: 0,
+    quorumBackMs: availabilityAt(now, status.quorumSize).candidates.length > 0 ? order.ttlMs : null,
+    undo: undoOf(order.ttlMs),
+    shutsOut: shutsOutClients(order) ? targets.map(({ memberSlot }) => memberSlot) : [],
+    actsIn,
+  };
+}
+
+/** The addresses of a host's clients as a node sees them. Throws FailureError if the fault would spare them. */
+export async function seenBy(faults: ActionPort['faults'], holder: MemberStatus, host: FleetHost): Promise<string[]> {
+  const sources = await sourcesOf(faults, host.hostId, clientAddressOf(holder));
+  const foreign = sources.filter((source) => !LOOPBACK.includes(source));
+  const all = [...addressesOf(host), ...foreign, ...(host.hostId === holder.hostId ? LOOPBACK : [])];
+  if (all.some(isNetwork)) return all;
+  const routes = await Promise.all(all.map((name) => sourcesOf(faults, holder.hostId, name)));
+  if (routes.flat().length > 0) return all;
+  throw new FailureError({
+    kind: 'notInjected',
+    message: `The host of ${holder.name} finds no address for ${host.name} (${listed(all)}), so its clients would be spared.`,
+    nextStep: 'Give the IP address of these clients instead.',
+  });
+}
+
+async function inject({ nodes, faults }: ActionPort, run: OperationRun, order: Order) {
+  const { clusterId, ttlMs, clients = [] } = order;
+  const status = nodes.status(clusterId);
+  const [actsIn, holders] = [layerOf(status, order), targetsOf(status, order)];
+  const fault = faultSchema.parse({ ...order, clients, actsIn, networks: EVERYWHERE }) as FaultOf<Kind>;
+  const nature = natureOf(fault, holders);
+  const ownOf = async (holder: MemberStatus) => {
+    const ofHosts = await Promise.all(hostsNamed(status, clients).map((host) => seenBy(faults, holder, host)));
+    const networks = clients.length === 0 ? EVERYWHERE : [...clients.filter(isNetwork), ...ofHosts.flat()];
+    const aim = { sshPort: sshPortOf(status, holder), senders: [] };
+    return [holder.nodeId, { fault: { ...fault, networks }, aim }] as const;
+  };
+  return injectFault(faults, run, {
+    clusterId,
+    fault,
+    nature,
+    ttlMs,
+    holders,
+    own: new Map(await Promise.all(holders.map(ownOf))),
+    step: `Set the deadline and apply the fault to the clients ${layerWords[actsIn]}`,
+    proofs: [PROVE],
+    proven: async (faultId) => {
+      const { sentence } = await proveBite(faults, run, { faultId, holders, proof: proofs[actsIn] });
+      return `Injected for ${formatDuration(ttlMs)}: ${nature.title}. ${sentence}`;
+    },
+  });
+}

@@ -1,0 +1,125 @@
+/** The action for a fault that impairs links without cutting them. The sender of each link holds it. */
+import { type Fault, type FaultOf, faultName, faultSchema } from '../../../../../cluster-node/contract/fault.ts';
+import type { LinkFaultDescription } from '../../../../../cluster-node/contract/fault-description.ts';
+import { faultDescriptions, type KindIn } from '../../../../../cluster-node/contract/fault-kinds.ts';
+import { formatDuration } from '../../../../../cluster-node/contract/wording.ts';
+import type { FoundAt } from '../../../monitoring/faults/ledger.ts';
+import type { FaultNature } from '../../../monitoring/faults/pure/fault-state.ts';
+import { partitionTitle } from '../../../monitoring/faults/pure/fault-title.ts';
+import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
+import { availabilityAt, connectivityNow } from '../../../monitoring/status/connectivity.ts';
+import { type Impairment, unreliableLinks } from '../../../monitoring/status/impairments.ts';
+import { counted } from '../../../state/failures/pure/wording.ts';
+import type { ActionKind, ActionOf, FaultKind } from '../action-kind.ts';
+import type { Draft } from '../draft.ts';
+import { holdersOf, whyIdle } from '../holders.ts';
+import { injectFault, undoOf } from '../inject.ts';
+import { electionMs, refused, runsOn } from '../on-node.ts';
+import { PROVE } from '../prove-cut.ts';
+import { proveBite } from './prove-bite.ts';
+
+type Kind = Exclude<Extract<Fault, { links: unknown }>['kind'], 'partition' | KindIn<'kernel'>>;
+type Order = ActionOf<Kind>;
+
+function described({ kind }: FaultOf<Kind>): LinkFaultDescription {
+  return faultDescriptions[kind];
+}
+
+function title(order: Order): string {
+  return `${described(order).verb} ${counted(order.links.length, 'link')}`;
+}
+
+function impairmentOf(fault: FaultOf<Kind>): Impairment {
+  return { links: fault.links, ...described(fault).impairs(fault) };
+}
+
+export const faultOnLinks: ActionKind<Order> & FaultKind<Kind> = {
+  recordedAs: 'faultInject',
+  title: (_, order) => title(order),
+  words: (_, order) => ({ title: `${title(order)} for ${formatDuration(order.ttlMs)}`, tone: 'fault' }),
+  // Links and settings are chosen in a form.
+  offers: () => [],
+  alias: '',
+  consequence,
+  nature: (fault, { members }) => natureOf(fault, members),
+  run: ({ nodes, faults }, run, order) => {
+    const { clusterId, ttlMs } = order;
+    const status = nodes.status(clusterId);
+    const { holders } = sendersOf(status, order);
+    const nature = natureOf(order, status.members);
+    return injectFault(faults, run, {
+      clusterId,
+      fault: faultSchema.parse(order),
+      nature,
+      ttlMs,
+      holders,
+      step: 'Set the deadline and impair the links',
+      proofs: [PROVE],
+      proven: async (faultId) => {
+        const { sentence } = await proveBite(faults, run, { faultId, holders, proof: described(order).proof });
+        return `Injected for ${formatDuration(ttlMs)}: ${nature.title}. ${sentence}`;
+      },
+    });
+  },
+};
+
+function sendersOf(status: ClusterStatus, { links }: Order) {
+  return holdersOf(
+    status,
+    status.members.filter(({ memberSlot }) => links.some(({ from }) => from === memberSlot)),
+  );
+}
+
+function natureOf(fault: FaultOf<Kind>, members: FoundAt['members']): FaultNature {
+  const title = `${partitionTitle(fault.links, members, false)} (${faultName(fault.kind)}, ${described(fault).figures(fault)})`;
+  return { kind: fault.kind, links: [], pausesNodes: false, impairs: impairmentOf(fault), title };
+}
+
+/** null: the cluster has all these links. */
+export function flawOfLinks({ members }: ClusterStatus, links: Order['links']): string | null {
+  const strange = links
+    .flatMap(({ from, to }) => [from, to])
+    .find((slot) => !members.some((one) => one.memberSlot === slot));
+  if (strange !== undefined) return `There is no member ${strange}.`;
+  return links.some(({ from, to }) => from === to) ? 'A node has no link to itself.' : null;
+}
+
+function consequence(status: ClusterStatus, order: Order): Draft {
+  const { links, ttlMs } = order;
+  const { quorumSize, cluster } = status;
+  const flaw = flawOfLinks(status, links);
+  if (flaw !== null) return refused(status, flaw);
+  const { holders, idle } = sendersOf(status, order);
+  const unheld = idle.map(
+    (one) => `${one.name} ${whyIdle(status, one)} and cannot apply the fault to its outgoing messages.`,
+  );
+  if (holders.length === 0) return refused(status, unheld.join(' '));
+  const now = connectivityNow(status);
+  const after = { ...now, impairments: [...now.impairments, impairmentOf(order)] };
+  const unreliable = unreliableLinks(after.impairments, cluster);
+  const leaderNeeds = (some: Order['links']) =>
+    now.leader !== null &&
+    !availabilityAt({ ...now, cut: [...now.cut, ...some] }, quorumSize).candidates.includes(now.leader);
+  const mayLoseLeader = leaderNeeds(unreliable);
+  const timeout = `the election timeout of ${cluster.electionTimeoutMs} ms`;
+  return {
+    refusals: [],
+    warnings: [
+      ...(leaderNeeds(links) ? ['The leader needs these links for its quorum, so writes take longer.'] : []),
+      ...(unreliable.length > 0 ? [`Heartbeats may miss ${timeout}, so this estimate treats these links as cut.`] : []),
+      ...unheld,
+    ],
+    runs: holders.map((member) =>
+      runsOn(
+        status,
+        member,
+        `${member.name} sets the fault to end in ${formatDuration(ttlMs)}, then ${described(order).does} (${described(order).figures(order)})`,
+      ),
+    ),
+    after: mayLoseLeader ? { ...after, leader: null } : after,
+    interruptionMs: mayLoseLeader ? electionMs(status) : 0,
+    quorumBackMs: availabilityAt(now, quorumSize).candidates.length > 0 ? ttlMs + electionMs(status) : null,
+    undo: undoOf(ttlMs),
+    actsIn: 'node',
+  };
+}

@@ -1,0 +1,150 @@
+/** The action for a fault that nodes inject into themselves: into their disk, processor time or process. */
+import {
+  endsProcess,
+  type Fault,
+  type FaultOf,
+  faultName,
+  faultSchema,
+} from '../../../../../cluster-node/contract/fault.ts';
+import type { NodeFaultDescription } from '../../../../../cluster-node/contract/fault-description.ts';
+import { faultDescriptions } from '../../../../../cluster-node/contract/fault-kinds.ts';
+import { formatDuration, listed } from '../../../../../cluster-node/contract/wording.ts';
+import type { FaultNature } from '../../../monitoring/faults/pure/fault-state.ts';
+import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
+import { availabilityAt, connectivityNow } from '../../../monitoring/status/connectivity.ts';
+import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
+import { type Advice } from '../../../state/failures/pure/advice.ts';
+import type { OperationRun } from '../../../state/operations/operations.ts';
+import type { ActionKind, ActionOf, ActionPort, FaultKind } from '../action-kind.ts';
+import type { Draft } from '../draft.ts';
+import { whyIdle } from '../holders.ts';
+import { injectFault, undoOf } from '../inject.ts';
+import { beginning, isServiceWork, markEnd } from '../node-service.ts';
+import { backMs, electionMs, goneFrom, noSuchNode, refused, runsOn, unaskable } from '../on-node.ts';
+import { PROVE } from '../prove-cut.ts';
+import { proveBite } from './prove-bite.ts';
+
+type Kind = Exclude<Fault, { links: unknown } | { clients: unknown } | { kind: 'pause' }>['kind'];
+type Order = ActionOf<Kind>;
+
+function described({ kind }: FaultOf<Kind>): NodeFaultDescription {
+  return faultDescriptions[kind];
+}
+
+function title(status: ClusterStatus, order: Order): string {
+  return `${described(order).verb} ${namesOf(targetsOf(status, order))}`;
+}
+
+export const faultOnNodes: ActionKind<Order> & FaultKind<Kind> = {
+  recordedAs: 'faultInject',
+  title,
+  words: (status, order) => ({
+    title: `${title(status, order)} for ${formatDuration(order.ttlMs)}`,
+    targetId: 'nodeIds' in order ? order.nodeIds.join(' ') : order.clusterId,
+    tone: 'fault',
+  }),
+  // Nodes and settings are chosen in a form.
+  offers: () => [],
+  alias: '',
+  consequence,
+  clashesWith: (order, running) => isServiceWork(running, 'nodeIds' in order ? order.nodeIds : [running.nodeId ?? '']),
+  nature: (fault, { nodeId, alsoOn = [], members }) =>
+    natureOf(
+      fault,
+      members.filter((one) => one.nodeId === nodeId || alsoOn.includes(one.nodeId)),
+    ),
+  run: inject,
+};
+
+/** An order without nodes means all that may have a process. */
+function targetsOf({ members }: ClusterStatus, order: Order): MemberStatus[] {
+  return members.filter(({ nodeId, service }) =>
+    'nodeIds' in order ? order.nodeIds.includes(nodeId) : service?.pid !== null || service.state === 'unknown',
+  );
+}
+
+function namesOf(nodes: readonly { readonly name: string }[]): string {
+  return listed(nodes.map(({ name }) => name)) || 'no node';
+}
+
+function natureOf(fault: FaultOf<Kind>, nodes: readonly { readonly name: string }[]): FaultNature {
+  const spec = described(fault);
+  const figures = spec.figures ? `, ${spec.figures(fault)}` : '';
+  const title = `${namesOf(nodes)} (${faultName(fault.kind)}${figures})`;
+  return { kind: fault.kind, links: [], pausesNodes: false, disables: spec.disables, title };
+}
+
+function consequence(status: ClusterStatus, order: Order): Draft {
+  const targets = targetsOf(status, order);
+  const missing = 'nodeIds' in order && order.nodeIds.find((id) => !targets.some(({ nodeId }) => nodeId === id));
+  if (missing) return refused(status, noSuchNode(status, missing));
+  if (targets.length === 0) return refused(status, 'No node runs.');
+  const now = connectivityNow(status);
+  const without = targets.reduce((left, { memberSlot }) => goneFrom(left, memberSlot), now);
+  const doubtful = {
+    ...without,
+    unheard: [...now.unheard, ...now.alive.filter((slot) => !without.alive.includes(slot))],
+  };
+  const isInEveryQuorum = availabilityAt(without, status.quorumSize).candidates.length === 0;
+  const leader = targets.find(({ memberSlot }) => memberSlot === now.leader);
+  const spec = described(order);
+  const { disables } = spec;
+  const gapMs = leader && disables ? leaderGapMs(status, spec) : 0;
+  const hasQuorum = availabilityAt(now, status.quorumSize).candidates.length > 0;
+  return {
+    refusals: targets.flatMap((member) => refusals(status, member, order)),
+    warnings: [
+      ...(gapMs > 0 && !isInEveryQuorum
+        ? [`${leader?.name} leads. Writes may stop for about ${gapMs} ms, until another node leads.`]
+        : []),
+      ...(spec.warnings?.(order, { hitsLeader: leader !== undefined, isInEveryQuorum }) ?? []),
+    ],
+    runs: targets.map((member) =>
+      runsOn(status, member, `${member.name} sets a deadline in ${formatDuration(order.ttlMs)}, then ${spec.does}`),
+    ),
+    after: disables ? without : spec.votesTooLate?.(order) ? doubtful : now,
+    interruptionMs: gapMs,
+    quorumBackMs: hasQuorum ? order.ttlMs + backMs(status) : null,
+    undo: undoOf(order.ttlMs),
+  };
+}
+
+/** How long writes stop if the leader is disabled. */
+function leaderGapMs(status: ClusterStatus, { handsOverAfterHeartbeats: beats }: NodeFaultDescription): number {
+  const { heartbeatMs, electionTimeoutMs } = status.cluster;
+  return beats === undefined ? electionMs(status) : beats * heartbeatMs + electionTimeoutMs;
+}
+
+function refusals(status: ClusterStatus, member: MemberStatus, { kind }: Order): Advice[] {
+  if (member.alive !== true) return [`${member.name} ${whyIdle(status, member)}, so it cannot take the fault.`];
+  const other = member.disabledBy.find(({ disables }) => disables === 'process');
+  if (other && endsProcess(kind))
+    return [`${member.name} holds ${other.faultId} (${faultName(other.kind)}); heal that first.`];
+  return unaskable(status, member);
+}
+
+function inject({ nodes, faults }: ActionPort, run: OperationRun, order: Order) {
+  const { signal, proof } = described(order);
+  const { clusterId, ttlMs } = order;
+  const holders = targetsOf(nodes.status(clusterId), order);
+  const fault = faultSchema.parse(order);
+  const nature = natureOf(order, holders);
+  const ending = signal ? holders.map(({ nodeId }) => beginning(nodes, { clusterId, nodeId })) : [];
+  return injectFault(faults, run, {
+    clusterId,
+    fault,
+    nature,
+    ttlMs,
+    holders,
+    step: `Set the deadline and inject the ${faultName(fault.kind)}`,
+    proofs: [PROVE],
+    proven: async (faultId) => {
+      for (const began of ending) markEnd(nodes, began);
+      const { sentence, bitten } = await proveBite(faults, run, { faultId, holders, proof });
+      // The last sample still shows these nodes running, and the next action would be judged by it.
+      for (const { service } of nature.disables === 'process' ? bitten : [])
+        if (service) nodes.observations.takeAnswer({ ...service, state: 'restarting', pid: null }, nodes.clock());
+      return `Injected for ${formatDuration(ttlMs)}: ${nature.title}. ${sentence}`;
+    },
+  });
+}

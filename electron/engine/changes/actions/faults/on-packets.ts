@@ -1,0 +1,164 @@
+/** The action for a fault of the packets between nodes. The kernel at the receiving end of each link holds it. */
+import { type FaultOf, faultSchema, type KernelFault, type Link } from '../../../../../cluster-node/contract/fault.ts';
+import type { PacketAim } from '../../../../../cluster-node/contract/fault-traffic.ts';
+import { formatDuration, listed } from '../../../../../cluster-node/contract/wording.ts';
+import type { FoundAt } from '../../../monitoring/faults/ledger.ts';
+import type { FaultNature } from '../../../monitoring/faults/pure/fault-state.ts';
+import { partitionTitle } from '../../../monitoring/faults/pure/fault-title.ts';
+import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
+import { availabilityAt, connectivityNow } from '../../../monitoring/status/connectivity.ts';
+import { unreliableLinks } from '../../../monitoring/status/impairments.ts';
+import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
+import { FailureError } from '../../../state/failures/failure.ts';
+import { counted } from '../../../state/failures/pure/wording.ts';
+import type { OperationRun } from '../../../state/operations/operations.ts';
+import type { ActionKind, ActionOf, ActionPort, FaultKind } from '../action-kind.ts';
+import type { Draft } from '../draft.ts';
+import type { FaultPort } from '../fault-port.ts';
+import { injectFault, undoOf } from '../inject.ts';
+import { electionMs, refused, runsOn } from '../on-node.ts';
+import { PROVE } from '../prove-cut.ts';
+import { flawOfLinks } from './on-links.ts';
+import { proveBite } from './prove-bite.ts';
+import { described, hasRoot, layerNotes, needsRoot, proofs, sourcesOf, sshPortOf, summaryOf } from './traffic.ts';
+
+type Kind = Extract<KernelFault, { links: unknown }>['kind'];
+type Order = ActionOf<Kind>;
+
+function title(order: Order): string {
+  return `${described(order).verb} ${counted(order.links.length, 'link')}`;
+}
+
+export const faultOnPackets: ActionKind<Order> & FaultKind<Kind> = {
+  recordedAs: 'faultInject',
+  title: (_, order) => title(order),
+  words: (_, order) => ({ title: `${title(order)} for ${formatDuration(order.ttlMs)}`, tone: 'fault' }),
+  // Links and settings are chosen in a form.
+  offers: () => [],
+  alias: '',
+  consequence,
+  nature: (fault, { members }) => natureOf(fault, members),
+  run: inject,
+};
+
+/** TCP needs its acknowledgements, so a cut in one direction stops the messages of both. */
+function bothWays(links: readonly Link[]): Link[] {
+  const back = links.map(({ from, to }) => ({ from: to, to: from }));
+  return [...links, ...back.filter((one) => !links.some(({ from, to }) => from === one.from && to === one.to))];
+}
+
+function natureOf(fault: FaultOf<Kind>, members: FoundAt['members']): FaultNature {
+  const { kind, links } = fault;
+  const lost = described(fault).loses(fault);
+  const effect =
+    lost === 'all' ? { links: bothWays(links) } : { links: [], impairs: { links, delayMs: 0, lossRatio: lost } };
+  const title = `${partitionTitle(links, members, false)} (${summaryOf(fault, 'kernel')})`;
+  return { kind, pausesNodes: false, title, actsIn: 'kernel', ...effect };
+}
+
+/** A host holds the fault whether or not its node runs. `held` lacks the links to hosts that cannot be reached. */
+function receiversOf({ members, hosts }: ClusterStatus, order: Order) {
+  const receivers = members.filter(({ memberSlot }) => order.links.some(({ to }) => to === memberSlot));
+  const holders = receivers.filter(({ hostId }) => hosts.get(hostId)?.agentConnected);
+  const links = order.links.filter(({ to }) => holders.some(({ memberSlot }) => memberSlot === to));
+  return { holders, idle: receivers.filter((one) => !holders.includes(one)), held: { ...order, links } };
+}
+
+function sendersTo(holder: MemberStatus, { members }: ClusterStatus, links: readonly Link[]): MemberStatus[] {
+  return members.filter(({ memberSlot }) =>
+    links.some(({ from, to }) => from === memberSlot && to === holder.memberSlot),
+  );
+}
+
+function consequence(status: ClusterStatus, order: Order): Draft {
+  const flaw = hasRoot(status)
+    ? flawOfLinks(status, order.links)
+    : needsRoot(status, 'a partition and slow or lossy links act');
+  if (flaw !== null) return refused(status, flaw);
+  const { holders, idle, held } = receiversOf(status, order);
+  const unheld = idle.map(({ name }) => `The host of ${name} cannot be reached, so packets to it are left alone.`);
+  if (holders.length === 0) return refused(status, unheld.join(' '));
+  const { links: cut, impairs } = natureOf(held, status.members);
+  const now = connectivityNow(status);
+  const after = { ...now, cut: [...now.cut, ...cut], impairments: now.impairments.concat(impairs ?? []) };
+  const unreliable = unreliableLinks(after.impairments, status.cluster);
+  const { candidates } = availabilityAt({ ...now, cut: [...after.cut, ...unreliable] }, status.quorumSize);
+  const mayLoseLeader = now.leader !== null && !candidates.includes(now.leader);
+  return {
+    refusals: [],
+    warnings: [
+      layerNotes.kernel,
+      ...(cut.length > held.links.length ? ['TCP needs both directions, so messages stop both ways.'] : []),
+      ...(unreliable.length > 0
+        ? ['Heartbeats may wait behind lost packets, so this estimate treats these links as cut.']
+        : []),
+      ...(mayLoseLeader ? ['The leader needs these links for its quorum.'] : []),
+      ...unheld,
+    ],
+    runs: holders.map((holder) => {
+      const senders = listed(sendersTo(holder, status, held.links).map(({ name }) => name));
+      const rules = `rules that expire in ${formatDuration(order.ttlMs)}, for packets from ${senders}`;
+      return runsOn(status, holder, `nft loads ${rules}: ${summaryOf(order, 'kernel')}`);
+    }),
+    after: mayLoseLeader ? { ...after, leader: null } : after,
+    interruptionMs: mayLoseLeader ? electionMs(status) : 0,
+    quorumBackMs:
+      availabilityAt(now, status.quorumSize).candidates.length > 0 ? order.ttlMs + electionMs(status) : null,
+    undo: undoOf(order.ttlMs),
+    cutLinks: cut,
+    actsIn: 'kernel',
+  };
+}
+
+/** Throws FailureError if the rules would also meet the packets of another link. */
+async function aimAt(
+  port: FaultPort,
+  holder: MemberStatus,
+  { status, links }: { status: ClusterStatus; links: readonly Link[] },
+): Promise<PacketAim> {
+  const seen = await Promise.all(
+    status.members.map(async (member) => ({
+      member,
+      sources: [member.address, ...(await sourcesOf(port, member.hostId, holder.address))],
+    })),
+  );
+  const senders = sendersTo(holder, status, links);
+  for (const { member, sources } of seen.filter((one) => one.member === holder || senders.includes(one.member))) {
+    const twin = seen.find((other) => other.member !== member && other.sources.some((one) => sources.includes(one)));
+    if (twin)
+      throw new FailureError({
+        kind: 'notInjected',
+        message: `${member.name} and ${twin.member.name} send from the same address, so the kernel cannot tell their links apart.`,
+        nextStep: 'Use a partition, or slow or lossy links, which act inside the node.',
+      });
+  }
+  return {
+    sshPort: sshPortOf(status, holder),
+    senders: seen
+      .filter(({ member }) => senders.includes(member))
+      .map(({ member: { address, peerPort }, sources }) => ({ address, peerPort, sources })),
+  };
+}
+
+async function inject({ nodes, faults }: ActionPort, run: OperationRun, order: Order) {
+  const { clusterId, ttlMs } = order;
+  const status = nodes.status(clusterId);
+  const { holders, held } = receiversOf(status, order);
+  const nature = natureOf(held, status.members);
+  const ownOf = async (holder: MemberStatus) =>
+    [holder.nodeId, { aim: await aimAt(faults, holder, { status, links: held.links }) }] as const;
+  return injectFault(faults, run, {
+    clusterId,
+    fault: faultSchema.parse(held),
+    nature,
+    ttlMs,
+    holders,
+    own: new Map(await Promise.all(holders.map(ownOf))),
+    step: 'Load the rules with their deadline',
+    proofs: [PROVE],
+    proven: async (faultId) => {
+      const { sentence } = await proveBite(faults, run, { faultId, holders, proof: proofs.kernel });
+      return `Injected for ${formatDuration(ttlMs)}: ${nature.title}. ${sentence}`;
+    },
+  });
+}

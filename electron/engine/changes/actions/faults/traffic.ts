@@ -1,0 +1,77 @@
+/** Shared by the faults of packets and of clients. */
+import { type Fault, faultName } from '../../../../../cluster-node/contract/fault.ts';
+import {
+  type FaultLayer,
+  layerWords,
+  type Proof,
+  type TrafficFaultDescription,
+} from '../../../../../cluster-node/contract/fault-description.ts';
+import { faultDescriptions, type KindIn } from '../../../../../cluster-node/contract/fault-kinds.ts';
+import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
+import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
+import { holdingFaults } from '../../../monitoring/status/observed-cluster.ts';
+import type { Draft } from '../draft.ts';
+import type { FaultPort } from '../fault-port.ts';
+import { isOfEarlierRelease } from '../inject.ts';
+
+interface TrafficFault {
+  readonly kind: KindIn<'kernel'> | Extract<Fault, { clients: unknown }>['kind'];
+}
+
+export const proofs: Readonly<Record<FaultLayer, Proof>> = {
+  kernel: { withinMs: 1000, seen: 'the kernel stops packets', unseen: 'no packet was stopped yet' },
+  node: { withinMs: 1000, seen: 'connections of clients are affected', unseen: 'no such client has called yet' },
+};
+
+export const layerNotes: Readonly<Record<FaultLayer, string>> = {
+  kernel: 'It acts on real packets, in the kernel (nftables). SSH is not touched.',
+  node: 'It acts inside the node, not on packets: the handshakes of TCP and TLS still succeed.',
+};
+
+export function described({ kind }: TrafficFault): TrafficFaultDescription {
+  return faultDescriptions[kind];
+}
+
+/** "lose packets, 10 %, in the kernel". */
+export function summaryOf(fault: TrafficFault, layer: FaultLayer): string {
+  return [faultName(fault.kind), described(fault).figures?.(fault) ?? [], layerWords[layer]].flat().join(', ');
+}
+
+/** In the place `home`, Synod changes nothing but its own files, even if the login is root. */
+export function hasRoot({ cluster }: ClusterStatus): boolean {
+  return cluster.place === 'system';
+}
+
+export function needsRoot({ cluster }: ClusterStatus, instead: string): string {
+  return `A fault in the kernel needs root, which Synod uses only in the place "system"; ${cluster.name} is in "home". Without root, ${instead} inside the node.`;
+}
+
+export function sshPortOf({ fleet }: ClusterStatus, { hostId }: MemberStatus): number {
+  return fleet?.find((host) => host.hostId === hostId)?.port ?? 22;
+}
+
+/** A host with several addresses may connect from another one than Synod knows. Empty: it has no agent that can say. */
+export async function sourcesOf({ agents }: FaultPort, hostId: string, towards: string): Promise<string[]> {
+  if (agents.stateOf(hostId)?.kind !== 'ready') return [];
+  try {
+    return (await agents.call(hostId, 'sourceAddresses', { towards })).sources;
+  } catch (error) {
+    if (isOfEarlierRelease(error)) return [];
+    throw error;
+  }
+}
+
+export const NO_CLIENT_SERVED = 'the quorum stays, but no running node is sure to serve clients';
+
+/** True if an action shuts clients out, and with the faults that hold already, of every running node. */
+export function servesNoClient(
+  { faults, members }: ClusterStatus,
+  { after, shutsOut = [] }: Pick<Draft, 'after' | 'shutsOut'>,
+): boolean {
+  const held = holdingFaults(faults).flatMap(({ shutsOutClients, nodes }) => (shutsOutClients ? nodes : []));
+  const serves = ({ memberSlot, nodeId }: MemberStatus) =>
+    after.alive.includes(memberSlot) &&
+    !shutsOut.includes(memberSlot) &&
+    !held.some((node) => node.nodeId === nodeId && node.state !== 'healed');
+  return shutsOut.length > 0 && !members.some(serves);
+}

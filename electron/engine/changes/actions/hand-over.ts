@@ -1,0 +1,220 @@
+/**
+ * Hands leadership over. The leader does the work: it stops proposing, brings the target up to date and tells it to
+ * start a higher ballot. The operation succeeds when a majority follows the target. Otherwise it reports what happened
+ * instead.
+ */
+
+import { formatBallot } from '../../../../cluster-node/contract/ballot.ts';
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { isOutcomeUnknown } from '../../hosts/agents/agent-error.ts';
+import type { NodePort } from '../../monitoring/live/node-port.ts';
+import { healthOf } from '../../monitoring/status/cluster-health.ts';
+import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
+import { isInLeaderSite } from '../../monitoring/status/leader-site.ts';
+import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import { waysBack } from '../../monitoring/status/ways-back.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+import { type Advice, advice, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
+import type { OperationBody, OperationRun } from '../../state/operations/operations.ts';
+import { follow, leaderChangeAfter, memberOf } from '../runner/follow.ts';
+import { staysWithoutQuorum } from '../runner/stop-obstacles.ts';
+
+const TRANSFER_TIMEOUT_MS = 5000;
+const MAX_ATTEMPTS = 3;
+/** How long to wait for the new leader if leadership has moved by itself. */
+const NEXT_WITHIN_MS = 2000;
+const HAND_OVER = 'Hand over';
+const CONFIRM = { hostId: null, host: null, step: 'Confirm the new leader' };
+
+/** `isChosen`: the operator wants this leader. Otherwise leadership may return to a preferred site afterwards. */
+export async function runFailover(
+  port: NodePort,
+  run: OperationRun,
+  at: { clusterId: string; target: string; isChosen?: boolean },
+): Promise<Awaited<ReturnType<OperationBody>>> {
+  // Samples of different moments show no leader for a while after a change of members or of the ballot.
+  const settled = { clusterId: at.clusterId, timeoutMs: limitMs.election, signal: run.signal };
+  const before =
+    (await follow(port, settled, (now) => (now.leader !== null || staysWithoutQuorum(now) ? now : null))) ??
+    port.status(at.clusterId);
+  const target = memberOf(before, at.target);
+  const leader = before.members.find((member) => member.memberSlot === before.leader?.memberSlot);
+  if (!leader) throw noLeader(before);
+  if (leader === target) return `${target.name} leads.`;
+  const host = hostNameOf(before, leader.hostId);
+  const handOver = { hostId: leader.hostId, host, step: HAND_OVER };
+  run.announce([handOver, CONFIRM]);
+  const began = port.clock();
+  let tookMs: number | null = null;
+  let last: Led = { memberSlot: leader.memberSlot, ballot: before.leader?.ballot ?? 0 };
+  await run.step(handOver, async () => {
+    const transferred = await transfer(port, run, { ...at, leader, target, onMoved: (led) => (last = led) });
+    if (!transferred)
+      return { state: 'unknown', detail: 'no answer in time; checking which leader the majority follows' };
+    tookMs = port.clock() - began;
+    return { state: 'succeeded', detail: `answered after ${tookMs.toFixed(0)} ms` };
+  });
+  const ballot = await confirm(port, run, { ...at, last });
+  const since = { clusterId: at.clusterId, sinceUnixMs: began - 1, signal: run.signal };
+  const change = await leaderChangeAfter(port, since);
+  // If the first attempt failed, the old leader led again before the target did.
+  const gapMs = change?.ballot === ballot ? change.gapMs : null;
+  const measured =
+    gapMs !== null ? `; there was no leader for ${gapMs} ms` : tookMs !== null ? ` within ${Math.ceil(tookMs)} ms` : '';
+  return `${leader.name} handed leadership to ${target.name}, ballot ${formatBallot(ballot)}${measured}.`;
+}
+
+/** The working node that should lead instead of this one: the most advanced of the preferred site, or else of all. */
+export function heirOf(status: ClusterStatus, memberSlot: number): MemberStatus | undefined {
+  const leaving = maintenanceOf(status)?.nodeId;
+  const others = status.members.filter(
+    (one) => one.memberSlot !== memberSlot && one.nodeId !== leaving && status.working.includes(one.memberSlot),
+  );
+  const ranked = others.toSorted((a, b) => (b.sample?.decidedUpTo ?? 0) - (a.sample?.decidedUpTo ?? 0));
+  const isPreferred = (one: MemberStatus) => isInLeaderSite(status, one) && one.sample?.behind === null;
+  return ranked.find(isPreferred) ?? ranked[0];
+}
+
+/** The refusal for a cluster without a leader. It names the missing nodes. */
+export function nobodyLeads(status: ClusterStatus): Advice {
+  return advice(`There is no leader that could hand over. ${healthOf(status).detail}`, ...waysBack(status));
+}
+
+function noLeader(status: ClusterStatus): FailureError {
+  const { working, quorumSize } = status;
+  const refusal = nobodyLeads(status);
+  return new FailureError({
+    kind: 'refused',
+    message: textOf(refusal),
+    nextStep:
+      working.length < quorumSize
+        ? `Bring nodes back until ${quorumSize} are working; they then elect a leader by themselves.`
+        : 'Try again in a few seconds: an election should be over by then.',
+    ...remediesOf([refusal]),
+  });
+}
+
+interface Led {
+  readonly memberSlot: number;
+  readonly ballot: number;
+}
+
+interface Transfer {
+  readonly clusterId: string;
+  readonly leader: MemberStatus;
+  readonly target: MemberStatus;
+  readonly isChosen?: boolean;
+  /** Called when another node has become leader in the meantime. That node is asked next. */
+  readonly onMoved: (led: Led) => void;
+}
+
+/**
+ * Returns true if a leader confirms the hand-over, false if the outcome is unknown. If leadership moves by itself
+ * meanwhile, asks the new leader. Throws FailureError if the hand-over certainly did not happen.
+ */
+async function transfer(port: NodePort, run: OperationRun, at: Transfer): Promise<boolean> {
+  const { clusterId, leader, target } = at;
+  let from = leader;
+  for (let attempt = 1; ; attempt += 1) {
+    const host = hostNameOf(port.status(clusterId), from.hostId);
+    const outcome = await askToHandOver(
+      port,
+      { ...from, host },
+      { target: target.memberSlot, isPassing: !at.isChosen },
+    );
+    if (outcome !== 'notLeader') return outcome === 'transferred';
+    const { memberSlot } = from;
+    const wait = { clusterId, timeoutMs: NEXT_WITHIN_MS, signal: run.signal };
+    const now = await follow(port, wait, (status) =>
+      status.leader && status.leader.memberSlot !== memberSlot ? { status, leader: status.leader } : null,
+    );
+    if (now?.leader.memberSlot === target.memberSlot) return true;
+    const next = now?.status.members.find((one) => one.memberSlot === now.leader.memberSlot);
+    if (!now || !next || attempt === MAX_ATTEMPTS) throw moved(port, clusterId, from);
+    at.onMoved(now.leader);
+    from = next;
+  }
+}
+
+function moved(port: NodePort, clusterId: string, { nodeId, name, hostId }: MemberStatus): FailureError {
+  return new FailureError({
+    kind: 'notLeader',
+    host: hostNameOf(port.status(clusterId), hostId),
+    command: commandOf(nodeId),
+    message: `${name} is no longer the leader: leadership moved in the meantime.`,
+    nextStep: 'Check which node is the leader now, then try again.',
+  });
+}
+
+async function askToHandOver(
+  port: NodePort,
+  { nodeId, hostId, name, host }: MemberStatus & { host: string },
+  wish: { target: number; isPassing: boolean },
+): Promise<'transferred' | 'unknown' | 'notLeader'> {
+  const ask = () => port.agents.call(hostId, 'transferLeadership', { nodeId, ...wish, timeoutMs: TRANSFER_TIMEOUT_MS });
+  try {
+    let answer = await ask();
+    // If the target was too busy to take over, the old leader still leads. Try again: the target may be ready now.
+    for (let attempt = 2; answer.outcome === 'failed' && attempt <= MAX_ATTEMPTS; attempt += 1) answer = await ask();
+    if (answer.outcome !== 'failed') return answer.outcome;
+    throw new FailureError({
+      kind: 'transferFailed',
+      host,
+      command: commandOf(nodeId),
+      message: `${name} could not hand over: ${answer.reason}`,
+      nextStep: 'Check which node is the leader now, then try again.',
+    });
+  } catch (error) {
+    if (isOutcomeUnknown(error)) return 'unknown';
+    throw error;
+  }
+}
+
+function commandOf(nodeId: string): string {
+  return `synod-node agent: transferLeadership ${nodeId}`;
+}
+
+function hostNameOf({ hosts }: ClusterStatus, hostId: string): string {
+  return hosts.get(hostId)?.name ?? hostId;
+}
+
+/**
+ * Waits until a quorum follows the target under a higher ballot than that of the `last` leader asked, who may have led again
+ * between two attempts; returns that ballot. Throws FailureError.
+ */
+async function confirm(
+  port: NodePort,
+  run: OperationRun,
+  at: { clusterId: string; target: string; last: Led },
+): Promise<number> {
+  let ballot = 0;
+  await run.step(CONFIRM, async () => {
+    const wait = { clusterId: at.clusterId, timeoutMs: limitMs.election, signal: run.signal };
+    const isNew = ({ memberSlot, ballot }: Led) => ballot > at.last.ballot && memberSlot !== at.last.memberSlot;
+    const found = await follow(port, wait, (status) =>
+      status.leader && isNew(status.leader) && isServing(status) ? { status, leader: status.leader } : null,
+    );
+    const status = found?.status ?? port.status(at.clusterId);
+    const target = memberOf(status, at.target);
+    if (found?.leader.memberSlot !== target.memberSlot) throw elsewhere(status, target.name);
+    ballot = found.leader.ballot;
+    return {
+      state: 'succeeded',
+      detail: `${found.leader.believedBy} of ${found.leader.asked} nodes follow ${target.name}`,
+    };
+  });
+  return ballot;
+}
+
+function elsewhere(status: ClusterStatus, wanted: string): FailureError {
+  const leader = status.members.find((member) => member.memberSlot === status.leader?.memberSlot);
+  return new FailureError({
+    kind: 'transferFailed',
+    message: leader
+      ? `${leader.name} leads under ballot ${formatBallot(status.leader?.ballot ?? 0)}, not ${wanted}.`
+      : `There is still no leader ${formatDuration(limitMs.election)} after the hand-over to ${wanted}.`,
+    nextStep: leader ? 'Fail over again if you still want that node to lead.' : 'Check which nodes can reach a quorum.',
+  });
+}

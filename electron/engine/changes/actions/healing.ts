@@ -1,0 +1,262 @@
+/**
+ * Heals faults. Each node that may have the fault is told to end it, then queried to confirm that it has. An
+ * unreachable node stays `unknown` until its deadline has certainly passed. Finally the operation waits for the cut
+ * links to carry messages again, and names the nodes for which they do not.
+ */
+import type { ActiveFault, Link } from '../../../../cluster-node/contract/fault.ts';
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import type { FaultView } from '../../../contract/model.ts';
+import { isolate } from '../../../contract/partitions.ts';
+import { AgentError } from '../../hosts/agents/agent-error.ts';
+import { isOpenCommand } from '../../monitoring/faults/command-view.ts';
+import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
+import { CutLinks } from '../../monitoring/status/links.ts';
+import { holdingFaults, type MemberDesired, type ObservedCluster } from '../../monitoring/status/observed-cluster.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+import { counted } from '../../state/failures/pure/wording.ts';
+import type { OperationBody, OperationRun } from '../../state/operations/operations.ts';
+import { type FaultPort, hostName } from './fault-port.ts';
+import { whyIdle } from './holders.ts';
+import { together, undoCommand, undoCommands } from './undoing.ts';
+
+const HEAL = 'End the fault and verify';
+const HEAR = 'Wait for peers to reconnect';
+const STILL_HELD = 'stillHeld';
+/** A peer counts as connected if it was heard within this time. Heartbeats are much more frequent. */
+const HEARD_MS = 1000;
+
+type Outcome = Awaited<ReturnType<OperationBody>>;
+
+/** Body of a `faultHeal` operation on one fault. */
+export async function healFault(port: FaultPort, run: OperationRun, at: { clusterId: string; faultId: string }) {
+  const fault = port.ledger.get(at.faultId);
+  if (isOpenCommand(fault)) return undoCommand(port, run, fault);
+  const observed = port.observed(at.clusterId);
+  const named = port.ledger.get(at.faultId)?.nodes.filter((node) => node.state !== 'healed') ?? [];
+  const nodes = observed.members.filter((member) => named.some((node) => node.nodeId === member.nodeId));
+  return healOnAll(port, run, { observed, nodes, faultIds: async () => [at.faultId], known: [at.faultId] });
+}
+
+/**
+ * Body of a `faultHeal` operation on all faults: every node is asked for its faults, including those that this console
+ * does not know about.
+ */
+export async function healEverything(port: FaultPort, run: OperationRun, at: { clusterId: string; search?: boolean }) {
+  const onNodes = Promise.allSettled([healNodes(port, run, at)]);
+  return together([...(await undoCommands(port, run, at)), ...(await onNodes)]);
+}
+
+async function healNodes(port: FaultPort, run: OperationRun, at: { clusterId: string }) {
+  const observed = port.observed(at.clusterId);
+  const known = holdingFaults(port.ledger.list(at.clusterId)).flatMap((fault) => (fault.command ? [] : fault.faultId));
+  return healOnAll(port, run, {
+    observed,
+    nodes: observed.members,
+    known,
+    faultIds: async (node) => {
+      const faults = await faultsOn(port, node);
+      return faults?.map((fault) => fault.faultId) ?? null;
+    },
+  });
+}
+
+interface Healing {
+  readonly observed: ObservedCluster;
+  readonly nodes: readonly MemberDesired[];
+  /** The faults to end on this node. null: it is not running. */
+  readonly faultIds: (node: MemberDesired) => Promise<string[] | null>;
+  /** The faults that the ledger knew when healing began. */
+  readonly known: readonly string[];
+}
+
+async function healOnAll(port: FaultPort, run: OperationRun, healing: Healing): Promise<Outcome> {
+  const { observed, nodes } = healing;
+  const began = port.clock();
+  const faultIds = new Set(healing.known);
+  run.announce(nodes.map((node) => ({ ...placeOf(observed, node), step: HEAL })));
+  for (const faultId of faultIds) port.ledger.beginHealing(faultId);
+  const results = await Promise.allSettled(
+    nodes.map((node) =>
+      run.step({ ...placeOf(observed, node), step: HEAL }, async () => {
+        let ids = await healing.faultIds(node);
+        const idle = { state: 'unchanged', healed: false } as const;
+        if (ids === null) return { ...idle, detail: `${node.name} is not running and has no active fault` };
+        if (ids.length === 0) return { ...idle, detail: `${node.name} has no active fault` };
+        let healed = false;
+        const asked = new Set<string>();
+        while (ids.length > 0) {
+          for (const faultId of ids) {
+            asked.add(faultId);
+            faultIds.add(faultId);
+            port.ledger.beginHealing(faultId);
+            if ((await healOn(port, { faultId, node })) === 'readBack') healed = true;
+          }
+          // A paused node can report its other faults only after it has resumed.
+          ids = ((await healing.faultIds(node)) ?? []).filter((faultId) => !asked.has(faultId));
+        }
+        return healed
+          ? { state: 'succeeded', healed, detail: `${node.name} no longer has the fault` }
+          : { ...idle, detail: `${node.name} is not running: the fault ended with its process` };
+      }),
+    ),
+  );
+  const faults = [...faultIds].flatMap((faultId) => port.ledger.get(faultId) ?? []);
+  for (const faultId of faultIds) port.ledger.release(faultId);
+  for (const result of results)
+    if (result.status === 'rejected' && failureOf(result.reason).kind === STILL_HELD) throw result.reason;
+  const unhealed = nodes.filter((_, at) => results[at]?.status === 'rejected').map((node) => node.name);
+  const tookMs = Math.round(port.clock() - began);
+  if (unhealed.length > 0)
+    return {
+      state: 'unknown',
+      outcome: `${listed(unhealed)} could not be reached: they heal by themselves at the deadline. The others are healed.`,
+    };
+  if (faultIds.size === 0) return 'No node has an active fault.';
+  const healed = results.filter((result) => result.status === 'fulfilled' && result.value.healed).length;
+  const wasSilent = faults.some((fault) => fault.links.length > 0 || silencesNodes(fault));
+  const heard = wasSilent ? await hearAgain(port, run, { clusterId: observed.cluster.clusterId, faults }) : '';
+  return `${healed === 0 ? 'The fault is no longer active on any node' : `Healed on ${counted(healed, 'node')} in ${tookMs} ms`}. ${heard}`.trim();
+}
+
+function placeOf(observed: ObservedCluster, node: MemberDesired) {
+  return { hostId: node.hostId, host: hostName(observed, node.hostId) };
+}
+
+/**
+ * Ends one fault on one node and verifies that it is gone. `notRunning`: the node has no process that could have it.
+ * Throws AgentError if the node cannot be reached; the ledger then marks the fault as unknown on that node. Throws
+ * FailureError `stillHeld` if the node still reports the fault.
+ */
+export async function healOn(
+  port: FaultPort,
+  at: { faultId: string; node: MemberDesired },
+): Promise<'readBack' | 'notRunning'> {
+  const { nodeId, hostId } = at.node;
+  let faults: ActiveFault[] | null;
+  let wasHeld: boolean;
+  try {
+    const answer = await port.agents.call(hostId, 'healFault', { nodeId, faultId: at.faultId }).catch(unlessNotRunning);
+    wasHeld = answer?.healed === true;
+    faults = await faultsOn(port, at.node);
+  } catch (error) {
+    port.ledger.note(at.faultId, { nodeId, state: 'unknown', failure: failureOf(error) });
+    throw error;
+  }
+  const held = faults?.find((fault) => fault.faultId === at.faultId);
+  if (held) throw stillHeld(at.node, held);
+  port.ledger.note(at.faultId, { nodeId, state: 'healed' });
+  return faults === null && !wasHeld ? 'notRunning' : 'readBack';
+}
+
+function stillHeld(node: MemberDesired, fault: ActiveFault): FailureError {
+  const seconds = Math.ceil(fault.remainingMs / 1000);
+  return new FailureError({
+    kind: STILL_HELD,
+    command: `synod-node agent: healFault ${node.nodeId}`,
+    message: `${node.name} was told to end the fault, but it is still active.`,
+    nextStep: `Heal it again; ${node.name} ends it by itself in ${seconds} s, and restarting ${node.name} ends it at once.`,
+  });
+}
+
+/**
+ * The node's active faults. null: it is not running, so it has none, because a lease ends with its process. Throws
+ * AgentError.
+ */
+async function faultsOn(port: FaultPort, node: MemberDesired): Promise<ActiveFault[] | null> {
+  const { nodeId, hostId } = node;
+  const answer = await port.agents.call(hostId, 'listFaults', { nodeId }).catch(unlessNotRunning);
+  port.ledger.noteHeld(nodeId, answer ?? { faults: [], isComplete: true });
+  return answer?.faults ?? null;
+}
+
+export function unlessNotRunning(error: unknown): undefined {
+  // A node that is still starting has no faults yet.
+  if (error instanceof AgentError && (error.kind === 'notRunning' || error.kind === 'starting')) return undefined;
+  throw error;
+}
+
+/**
+ * Waits until messages flow again on each link that the faults had silenced and whose ends are both running. Returns
+ * the result as a sentence.
+ */
+async function hearAgain(
+  port: FaultPort,
+  run: OperationRun,
+  { clusterId, faults }: { clusterId: string; faults: readonly FaultView[] },
+): Promise<string> {
+  let sentence = '';
+  await run.step({ hostId: null, host: null, step: HEAR }, async () => {
+    const { members } = port.observed(clusterId);
+    const slots = members.map(({ memberSlot }) => memberSlot);
+    const silenced = members.filter(({ nodeId }) => faults.some((fault) => silences(fault, nodeId)));
+    const cut = faults.flatMap((fault) => fault.links);
+    const links = [...cut, ...silenced.flatMap(({ memberSlot }) => isolate(memberSlot, slots))];
+    const healedAt = port.clock();
+    const deafNow = () => deafNodes(port.observed(clusterId), { links, healedAt, silenced });
+    const wait = { clusterId, timeoutMs: limitMs.election, signal: run.signal };
+    const heard = await port.observations.waitFor(() => (deafNow().length === 0 ? true : null), wait);
+    const deaf = deafNow();
+    const unseen = unseenEnds(port.observed(clusterId), links);
+    const names = listed(silenced.map(({ name }) => name));
+    const all =
+      cut.length === 0 && silenced.length > 0
+        ? names
+        : unseen.some
+          ? 'Every other link that was cut'
+          : 'Every link that was cut';
+    const seen = heard
+      ? `${all} ${all === names && silenced.length > 1 ? 'are' : 'is'} connected again.`
+      : `${listed(deaf)} ${deaf.length === 1 ? 'does' : 'do'} not hear all peers yet.`;
+    sentence = [unseen.sentence, ...(heard && unseen.all ? [] : [seen])].join(' ').trim();
+    return { state: heard && !unseen.some ? 'succeeded' : 'unknown', detail: sentence };
+  });
+  return sentence;
+}
+
+function silencesNodes({ pausesNodes, disables }: FaultView): boolean {
+  return pausesNodes || disables === 'process';
+}
+
+function silences(fault: FaultView, nodeId: string): boolean {
+  return silencesNodes(fault) && fault.nodes.some((node) => node.nodeId === nodeId);
+}
+
+/** Links with an end that is not running. They are silent whether or not they are cut. */
+function unseenEnds(observed: ObservedCluster, links: readonly Link[]) {
+  const silent = clusterStatusOf(observed).members.filter((one) => one.alive !== true);
+  const isUnseen = (link: Link) => silent.some(({ memberSlot }) => memberSlot === link.from || memberSlot === link.to);
+  const ends = silent.filter(({ memberSlot }) =>
+    links.some(({ from, to }) => from === memberSlot || to === memberSlot),
+  );
+  const sentences = ends.map((one) => `${one.name} ${whyIdle(observed, one)}: its links cannot be checked.`);
+  return { some: ends.length > 0, all: links.every(isUnseen), sentence: sentences.join(' ') };
+}
+
+/**
+ * Running nodes that do not yet hear a running peer on a healed link. Includes nodes without a sample since the
+ * healing, and nodes that were paused or down and do not answer yet.
+ */
+function deafNodes(
+  observed: ObservedCluster,
+  at: { links: readonly Link[]; healedAt: number; silenced: readonly MemberDesired[] },
+): string[] {
+  const { members } = clusterStatusOf(observed);
+  const stillCut = new CutLinks(holdingFaults(observed.faults).flatMap((fault) => fault.links));
+  const running = new Set(members.filter((one) => one.alive === true).map((one) => one.memberSlot));
+  const expected = at.links.filter(({ from, to }) => running.has(from) && running.has(to) && !stillCut.cuts(from, to));
+  return members
+    .filter((member) => {
+      const wasSilenced = at.silenced.some(({ nodeId }) => nodeId === member.nodeId);
+      const isKept = member.service?.state === 'running' || member.service?.state === 'restarting';
+      if (wasSilenced && isKept && member.sample === null) return true;
+      const sources = expected.filter((link) => link.to === member.memberSlot).map((link) => link.from);
+      if (sources.length === 0) return false;
+      if ((member.observation?.observedAtUnixMs ?? 0) <= at.healedAt) return true;
+      const peers = member.sample?.peers ?? [];
+      return !sources.every((from) =>
+        peers.some((peer) => peer.memberSlot === from && peer.heardMsAgo !== null && peer.heardMsAgo <= HEARD_MS),
+      );
+    })
+    .map((member) => member.name);
+}

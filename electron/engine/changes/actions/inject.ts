@@ -1,0 +1,121 @@
+/**
+ * Injects a fault. All affected nodes are asked in parallel to set the fault's deadline and then apply it. If one of
+ * them fails, the others are healed immediately, because a partly applied fault is not the one that was requested.
+ */
+import type { Fault, FaultLease } from '../../../../cluster-node/contract/fault.ts';
+import type { PacketAim } from '../../../../cluster-node/contract/fault-traffic.ts';
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { AgentError, isOutcomeUnknown } from '../../hosts/agents/agent-error.ts';
+import type { FaultNature } from '../../monitoring/faults/pure/fault-state.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import type { OperationRun, StepName } from '../../state/operations/operations.ts';
+import { newId } from '../../state/store/ids.ts';
+import { type FaultPort, hostName } from './fault-port.ts';
+import { healOn } from './healing.ts';
+
+export interface Injection {
+  readonly clusterId: string;
+  readonly fault: Fault;
+  readonly nature: FaultNature;
+  readonly ttlMs: number;
+  readonly holders: readonly MemberStatus[];
+  /** What differs from holder to holder, by node id. */
+  readonly own?: ReadonlyMap<string, { readonly fault?: Fault; readonly aim: PacketAim }>;
+  /** What each holder does: "Set the deadline and cut the links". */
+  readonly step: string;
+  /** The steps that `proven` runs. */
+  readonly proofs: readonly StepName[];
+  /** Verifies that the fault has an effect, and returns the outcome. If it throws, the fault is removed again. */
+  readonly proven: (faultId: string) => Promise<string>;
+}
+
+/** Body of a `faultInject` operation: returns its outcome, throws FailureError if the fault could not be applied. */
+export async function injectFault(port: FaultPort, run: OperationRun, injection: Injection): Promise<string> {
+  const { clusterId, nature, ttlMs, holders } = injection;
+  const faultId = newId('f');
+  run.announce([...holders.map((holder) => stepOf(port, injection, holder)), ...injection.proofs]);
+  port.ledger.begin({ ...nature, faultId, clusterId, ttlMs });
+  try {
+    await injectOnAll(port, run, { faultId, injection });
+    const outcome = await injection.proven(faultId);
+    port.ledger.release(faultId);
+    return outcome;
+  } catch (error) {
+    await takeBack(port, faultId, holders);
+    throw error;
+  }
+}
+
+export function undoOf(ttlMs: number): string {
+  return `Heal it. It ends by itself after ${formatDuration(ttlMs)}, with or without this console.`;
+}
+
+function stepOf(port: FaultPort, { clusterId, step }: Injection, { hostId }: MemberStatus): StepName {
+  return { hostId, host: hostName(port.observed(clusterId), hostId), step };
+}
+
+async function injectOnAll(
+  port: FaultPort,
+  run: OperationRun,
+  { faultId, injection }: { faultId: string; injection: Injection },
+): Promise<void> {
+  const { ttlMs, holders } = injection;
+  const attempts = await Promise.allSettled(
+    holders.map((holder) =>
+      run.step(stepOf(port, injection, holder), async () => {
+        const { fault = injection.fault, aim } = injection.own?.get(holder.nodeId) ?? {};
+        await injectOn(port, { holder, aim, lease: { faultId, fault, ttlMs } });
+        return { state: 'succeeded', detail: `on ${holder.name} it ends by itself in ${formatDuration(ttlMs)}` };
+      }),
+    ),
+  );
+  const failed = attempts.find((attempt) => attempt.status === 'rejected');
+  if (failed) throw failed.reason;
+}
+
+async function injectOn(
+  port: FaultPort,
+  at: { holder: MemberStatus; lease: FaultLease; aim: PacketAim | undefined },
+): Promise<void> {
+  const { nodeId, hostId } = at.holder;
+  const { faultId, ttlMs } = at.lease;
+  try {
+    const active = await port.agents.call(hostId, 'injectFault', {
+      nodeId,
+      lease: at.lease,
+      ...(at.aim && { aim: at.aim }),
+    });
+    port.ledger.note(faultId, { nodeId, state: 'active', active });
+  } catch (thrown) {
+    const error = isOfEarlierRelease(thrown) ? unknownThere(at.holder, at.lease, thrown) : thrown;
+    const failure = failureOf(error);
+    if (isOutcomeUnknown(error)) port.ledger.noteUnknown(faultId, { nodeId, failure, ttlMs });
+    else port.ledger.note(faultId, { nodeId, state: 'failed', failure });
+    throw error;
+  }
+}
+
+/** After an upgrade of the console, hosts keep their release until the cluster's plan is applied. */
+export function isOfEarlierRelease(error: unknown): error is AgentError {
+  return error instanceof AgentError && error.kind === 'badRequest';
+}
+
+function unknownThere({ name }: MemberStatus, { fault }: FaultLease, cause: AgentError): FailureError {
+  const facts = {
+    kind: 'notInjected',
+    host: cause.host,
+    command: cause.command,
+    message: `${name} runs an earlier release of Synod, which does not support faults of the kind "${fault.kind}".`,
+    nextStep: 'Apply the plan of the cluster, which upgrades its hosts to this release, then inject the fault again.',
+  } as const;
+  return new FailureError(facts, { cause });
+}
+
+/** Heals the nodes that applied the fault, so that nothing stays half-applied. */
+async function takeBack(port: FaultPort, faultId: string, holders: readonly MemberStatus[]): Promise<void> {
+  const took = port.ledger.get(faultId)?.nodes.filter((node) => node.state !== 'failed') ?? [];
+  const nodes = holders.filter((holder) => took.some((node) => node.nodeId === holder.nodeId));
+  await Promise.all(nodes.map((node) => healOn(port, { faultId, node }).catch(() => undefined)));
+  port.ledger.release(faultId, 'neverBit');
+}

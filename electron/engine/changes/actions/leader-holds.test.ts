@@ -1,0 +1,35 @@
+import { expect, it, onTestFinished, vi } from 'vitest';
+import type { Operation } from '../../../contract/model.ts';
+import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
+import { nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
+import { holdLeaders } from './leader-holds.ts';
+
+it('holds the nodes that prefer a site for as long as a drill runs, but not for a backup', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const change = { 2: { sample: { leaderSite: { site: 'a', isInSite: false } } } };
+  const status = clusterStatusOf(observedExample({ voters: 3, change }));
+  const call = vi.fn(() => Promise.reject(new Error('the host is away')));
+  const operation = (kind: Operation['kind']) => ({ kind, clusterId: 'c-00000001', endedAtUnixMs: null }) as Operation;
+  let running = [operation('clusterBackup')];
+  let changed: (operation: Operation) => void = () => undefined;
+  const stop = holdLeaders({
+    operations: {
+      running: () => running,
+      onChange: (listener) => {
+        changed = listener;
+        return () => undefined;
+      },
+    },
+    nodes: { status: () => status, agents: { call } },
+  });
+  await vi.advanceTimersByTimeAsync(4000);
+  running = [operation('drillRun')];
+  for (const one of [...running, ...running]) changed(one);
+  expect(call.mock.calls).toEqual([['h-00000002', 'holdLeader', { nodeId: nodeIdOf(2), ms: 10_000 }]]);
+  await vi.advanceTimersByTimeAsync(4000);
+  running = [];
+  await vi.advanceTimersByTimeAsync(4000);
+  stop();
+  expect(call).toHaveBeenCalledTimes(3);
+});

@@ -1,0 +1,41 @@
+/**
+ * Keeps the nodes from moving leadership to their preferred site while an operation works on their cluster. A hold is a
+ * lease, so it ends by itself if the console does.
+ */
+import type { Operation } from '../../../contract/model.ts';
+import type { NodePort } from '../../monitoring/live/node-port.ts';
+import type { Operations } from '../../state/operations/operations.ts';
+
+const HOLD_MS = 10_000;
+const RENEW_MS = 2000;
+/** These do not depend on who leads, or move leadership themselves. */
+const UNHELD = new Set<Operation['kind']>(['clusterBackup', 'failover', 'faultHeal', 'alarmsDisarm', 'setAsideDelete']);
+
+export interface LeaderHoldsParts {
+  readonly operations: Pick<Operations, 'running' | 'onChange'>;
+  readonly nodes: Pick<NodePort, 'agents' | 'status'>;
+}
+
+/** Returns a function that stops it. */
+export function holdLeaders({ operations, nodes }: LeaderHoldsParts): () => void {
+  const held = new Set<string>();
+  const hold = async ({ kind, clusterId }: Operation) => {
+    if (clusterId === null || UNHELD.has(kind) || held.has(clusterId)) return;
+    held.add(clusterId);
+    const asked = nodes.status(clusterId).members.filter(({ sample }) => sample?.leaderSite !== undefined);
+    await Promise.all(
+      asked.map(({ hostId, nodeId }) => nodes.agents.call(hostId, 'holdLeader', { nodeId, ms: HOLD_MS })),
+    );
+  };
+  // The operation itself reports nodes that are away, and a cluster that is gone. One node's hold is enough.
+  const holdFor = (running: readonly Operation[]) => void Promise.allSettled(running.map(hold));
+  const renewal = setInterval(() => {
+    held.clear();
+    holdFor(operations.running());
+  }, RENEW_MS);
+  const unsubscribe = operations.onChange((operation) => holdFor(operation.endedAtUnixMs === null ? [operation] : []));
+  return () => {
+    clearInterval(renewal);
+    unsubscribe();
+  };
+}

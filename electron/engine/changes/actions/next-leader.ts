@@ -1,0 +1,37 @@
+/** Finds out which node takes over after the leader has gone down. */
+
+import type { NodePort } from '../../monitoring/live/node-port.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+import type { OperationRun } from '../../state/operations/operations.ts';
+import { follow, leaderChangeAfter, sayLeaderChange } from '../runner/follow.ts';
+import { type Began, whole } from './node-service.ts';
+
+export async function followLeader(
+  port: NodePort,
+  run: OperationRun,
+  began: Began,
+  { withinMs = limitMs.election, otherwise = ' No other node leads: writes have stopped.' } = {},
+): Promise<string> {
+  let sentence = otherwise;
+  await run.step(whole('Follow the leader'), async () => {
+    const now = port.status(began.clusterId);
+    const left = now.possiblyAlive.filter((slot) => slot !== began.member.memberSlot).length;
+    if (left < now.quorumSize) return { state: 'skipped', detail: 'too few voters are left for another leader' };
+    const wait = { clusterId: began.clusterId, timeoutMs: Math.min(withinMs, limitMs.election), signal: run.signal };
+    const status = await follow(port, wait, (now) =>
+      now.leader !== null && now.leader.memberSlot !== began.member.memberSlot ? now : null,
+    );
+    if (status === null) return { state: 'unknown', detail: 'no other node leads' };
+    const leader = status.members.find((member) => member.memberSlot === status.leader?.memberSlot);
+    sentence = (await newLeader(port, run, began)) || ` ${leader?.name ?? 'Another node'} leads.`;
+    return { state: 'succeeded', detail: sentence.trim() };
+  });
+  return sentence;
+}
+
+/** A sentence that names the new leader, if this node was the leader. */
+export async function newLeader(port: NodePort, run: OperationRun, began: Began): Promise<string> {
+  if (!began.led) return '';
+  const at = { clusterId: began.clusterId, sinceUnixMs: began.atUnixMs, signal: run.signal };
+  return sayLeaderChange(port.status(began.clusterId), await leaderChangeAfter(port, at));
+}

@@ -1,0 +1,172 @@
+/**
+ * Starts, stops and restarts a node's service through the agent on its host. A call without an answer is not a
+ * failure: the service's state afterwards decides.
+ */
+import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-node/contract/agent.ts';
+import type { ServiceState } from '../../../../cluster-node/contract/sample.ts';
+import type { Operation } from '../../../contract/model.ts';
+import { AgentError, isOutcomeUnknown } from '../../hosts/agents/agent-error.ts';
+import type { NodePort, ServicePort } from '../../monitoring/live/node-port.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import { adviceWhileDown } from '../../monitoring/status/next-steps.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import { asNextStep, seeLog } from '../../state/failures/pure/advice.ts';
+import type { OperationRun, StepName } from '../../state/operations/operations.ts';
+import { headNow, memberOf } from '../runner/follow.ts';
+
+/** How long a service is asked again after a call without an answer. */
+const READ_BACK_MS = 30_000;
+
+/** The node and the cluster as they were when the operation began. */
+export interface Began {
+  readonly clusterId: string;
+  readonly nodeId: string;
+  readonly member: MemberStatus;
+  /** Names. */
+  readonly cluster: string;
+  readonly host: string;
+  readonly head: number;
+  readonly led: boolean;
+  readonly atUnixMs: number;
+}
+
+export function beginning(port: NodePort, { clusterId, nodeId }: { clusterId: string; nodeId: string }): Began {
+  const before = port.status(clusterId);
+  const member = memberOf(before, nodeId);
+  return {
+    clusterId,
+    nodeId,
+    member,
+    cluster: before.cluster.name,
+    host: before.hosts.get(member.hostId)?.name ?? member.hostId,
+    head: headNow(before),
+    led: before.leader?.memberSlot === member.memberSlot,
+    atUnixMs: port.clock(),
+  };
+}
+
+/** If the node was the leader, the time without a leader is measured from here. */
+export function markEnd(port: NodePort, began: Began): void {
+  if (began.led) port.leaders.markEnded(began.clusterId, began.member.memberSlot, port.clock());
+}
+
+/** Operations that start or stop nodes. Those on the whole cluster would undo a stop, or count on a node that is gone. */
+const startsOrStops: ReadonlySet<string> = new Set<Operation['kind']>([
+  'nodeStart',
+  'nodeStop',
+  'nodeRestart',
+  'clusterRestart',
+  'certificatesRotate',
+  'hostReboot',
+]);
+
+/** True if the operation starts, stops or restarts one of these nodes. One without a node concerns several. Kills do not count. */
+export function isServiceWork({ kind, nodeId }: Operation, nodeIds: readonly string[]): boolean {
+  return startsOrStops.has(kind) && (nodeId === null || nodeIds.includes(nodeId));
+}
+
+type ServiceCall = Extract<AgentCall, 'start' | 'stop' | 'restart'>;
+
+/** Requests a state of the service. If the answer is lost, reads the state back. */
+export async function serve(
+  port: NodePort,
+  run: OperationRun,
+  at: { began: Began; step: string; call: ServiceCall; wanted: ServiceState['state'] },
+): Promise<void> {
+  const { began, call, wanted } = at;
+  await run.step({ ...onHost(began, at.step), verb: call }, async () => {
+    const { clusterId, nodeId } = began;
+    const request = { clusterId, nodeId, hostId: began.member.hostId, call, wanted };
+    const found = await askService(port, request, run.signal);
+    if (found?.state === wanted) return { state: 'succeeded', detail: sayService(found) };
+    throw notAsWanted(began, found, wanted);
+  });
+}
+
+export interface ServiceRequest {
+  readonly clusterId: string;
+  readonly nodeId: string;
+  readonly hostId: string;
+  readonly call: ServiceCall;
+  readonly wanted: ServiceState['state'];
+}
+
+/**
+ * The service's state after the call, from the agent's answer or else from the next samples. null: nothing arrived in
+ * time. Throws AgentError if the call certainly had no effect, and FailureError if the node's exit says what to do.
+ */
+export async function askService(
+  port: ServicePort,
+  request: ServiceRequest,
+  signal: AbortSignal,
+): Promise<ServiceState | null> {
+  const params: AgentParams<ServiceCall> = { nodeId: request.nodeId };
+  const answer = await orUnknown<AgentResult<ServiceCall>>(() =>
+    port.agents.call(request.hostId, request.call, params),
+  ).catch((error: unknown) => {
+    throw error instanceof AgentError ? withAdvice(port, request, error) : error;
+  });
+  if (answer === 'unknown' || answer.state === 'unknown') return await readBack(port, request, signal);
+  // An older sample would show the node's previous state, and the next action would be judged by it.
+  port.observations.takeAnswer(answer, port.clock());
+  return answer;
+}
+
+function withAdvice(port: ServicePort, { clusterId, nodeId }: ServiceRequest, error: AgentError): Error {
+  if (error.exitReason === undefined) return error;
+  const status = port.status(clusterId);
+  const way = adviceWhileDown(status, memberOf(status, nodeId), error.exitReason);
+  return way === null ? error : new FailureError({ ...failureOf(error), ...asNextStep(way) }, { cause: error });
+}
+
+/** The service's state in the next samples, once it is as wanted or has failed. null: no sample arrived in time. */
+async function readBack(port: ServicePort, request: ServiceRequest, signal: AbortSignal): Promise<ServiceState | null> {
+  const askedAt = port.clock();
+  const seen = () => memberOf(port.status(request.clusterId), request.nodeId);
+  const settled = await port.observations.waitFor(
+    () => {
+      const { service, observation } = seen();
+      const isNews = (observation?.observedAtUnixMs ?? 0) > askedAt;
+      return isNews && (service?.state === request.wanted || service?.state === 'failed') ? service : null;
+    },
+    { clusterId: request.clusterId, timeoutMs: READ_BACK_MS, signal },
+  );
+  return settled ?? seen().service;
+}
+
+/** The result, or `unknown` if the call may have taken effect. Throws if it certainly had none. */
+export async function orUnknown<T>(call: () => Promise<T>): Promise<T | 'unknown'> {
+  try {
+    return await call();
+  } catch (error) {
+    if (isOutcomeUnknown(error)) return 'unknown';
+    throw error;
+  }
+}
+
+function notAsWanted(began: Began, found: ServiceState | null, wanted: ServiceState['state']): FailureError {
+  const state = found ? sayService(found) : 'unknown: its host is not reporting';
+  return new FailureError({
+    kind: found ? 'notAsWanted' : 'unknown',
+    host: began.host,
+    message: `${began.member.name} should be ${wanted}, but its service is ${state}.`,
+    ...asNextStep(
+      found
+        ? seeLog({ cluster: began.cluster, node: began.member.name }, ', then run it again')
+        : 'Wait until the host answers, check what runs there, then run it again.',
+    ),
+  });
+}
+
+export function sayService(service: ServiceState): string {
+  const pid = service.pid === null ? '' : `, process ${service.pid}`;
+  return `${service.state}${pid}${service.reason ? `: ${service.reason}` : ''}`;
+}
+
+export function onHost(began: Began, step: string): StepName {
+  return { hostId: began.member.hostId, host: began.host, step };
+}
+
+export function whole(step: string): StepName {
+  return { hostId: null, host: null, step };
+}

@@ -1,0 +1,19 @@
+import { expect, it } from 'vitest';
+import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
+import { observedExample } from '../../monitoring/status/observed-example.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { unaskable } from './on-node.ts';
+
+it("names the cluster in the remedy for a host's failure", () => {
+  const { failure } = new FailureError({
+    kind: 'notStarted',
+    message: 'No agent.',
+    nextStep: 'Apply.',
+    remedies: [{ kind: 'applyPlan' }],
+  });
+  const hosts = new Map([['h-00000001', { name: 'db1', agentConnected: false, failure }]]);
+  const status = clusterStatusOf({ ...observedExample({ voters: 1 }), hosts });
+  expect(status.members.flatMap((member) => unaskable(status, member))).toMatchObject([
+    { remedies: [{ kind: 'applyPlan', cluster: 'orders' }] },
+  ]);
+});

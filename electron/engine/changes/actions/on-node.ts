@@ -1,0 +1,106 @@
+/** Shared by the actions on one node: finds the node, checks that its host answers, and predicts the effect of its loss. */
+
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import type { Consequence } from '../../../contract/actions.ts';
+import type { NodeView } from '../../../contract/model.ts';
+import { type ClusterStatus, conditionOf } from '../../monitoring/status/cluster-status.ts';
+import { availabilityAt, type Connectivity, connectivityNow } from '../../monitoring/status/connectivity.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import { type Advice, failureAsAdvice, joined } from '../../state/failures/pure/advice.ts';
+import type { Draft } from './draft.ts';
+
+/** Time until a restarted node answers: its runtime starts, and it reads its log. */
+const RESTART_MS = 1500;
+
+/** Builds the draft for a node of the cluster. Refuses if there is no such node. */
+export function onNode(status: ClusterStatus, nodeId: string, draft: (member: MemberStatus) => Draft): Draft {
+  const member = status.members.find((one) => one.nodeId === nodeId);
+  return member ? draft(member) : refused(status, noSuchNode(status, nodeId));
+}
+
+/** Empty if there is no such node. */
+export function nodeWithId({ members }: ClusterStatus, nodeId: string): MemberStatus[] {
+  return members.filter((member) => member.nodeId === nodeId);
+}
+
+export function noSuchNode(status: ClusterStatus, nodeId: string): string {
+  return `There is no node ${nodeId} in ${status.cluster.name}.`;
+}
+
+export function refused(status: ClusterStatus, reason: string): Draft {
+  const after = connectivityNow(status);
+  return { refusals: [reason], warnings: [], runs: [], after, interruptionMs: 0, quorumBackMs: null, undo: null };
+}
+
+export function nameOf({ members }: ClusterStatus, nodeId: string): string {
+  return members.find((member) => member.nodeId === nodeId)?.name ?? nodeId;
+}
+
+/** Nodes that were last observed in one of these conditions. */
+export function nodesThatAre(
+  { members, leader }: ClusterStatus,
+  ...conditions: NodeView['condition'][]
+): MemberStatus[] {
+  return members.filter((member) => conditions.includes(conditionOf(member, leader)));
+}
+
+/** Nodes that run, or of which nothing is known. */
+export function nodesNotDown(status: ClusterStatus): MemberStatus[] {
+  const down = nodesThatAre(status, 'stopped', 'failed');
+  return status.members.filter((member) => !down.includes(member));
+}
+
+/** Time until a restarted node has caught up. */
+export function backMs(status: ClusterStatus): number {
+  return RESTART_MS + status.cluster.electionTimeoutMs;
+}
+
+export function backSeconds(status: ClusterStatus): number {
+  return Math.ceil(backMs(status) / 1000);
+}
+
+/** How long writes stop if this node stops: not at all for a follower, one election for the leader. */
+export function interruptionMs(status: ClusterStatus, member: MemberStatus): number {
+  return status.leader?.memberSlot === member.memberSlot ? electionMs(status) : 0;
+}
+
+export function electionMs(status: ClusterStatus): number {
+  const { electionTimeoutMs, heartbeatMs } = status.cluster;
+  return electionTimeoutMs + heartbeatMs;
+}
+
+export function leaderWarning(status: ClusterStatus, member: MemberStatus, after: Connectivity): string[] {
+  if (status.leader?.memberSlot !== member.memberSlot) return [];
+  const candidates = availabilityAt(after, status.quorumSize).candidates;
+  const names = status.members.filter((one) => candidates.includes(one.memberSlot)).map((one) => one.name);
+  if (names.length === 0) return [];
+  return [`${member.name} leads. Writes stop for about ${electionMs(status)} ms, until ${listed(names, 'or')} leads.`];
+}
+
+export function goneFrom(connectivity: Connectivity, memberSlot: number): Connectivity {
+  return {
+    ...connectivity,
+    alive: without(connectivity.alive, memberSlot),
+    unheard: without(connectivity.unheard, memberSlot),
+    leader: connectivity.leader === memberSlot ? null : connectivity.leader,
+  };
+}
+
+function without(memberSlots: readonly number[], gone: number): number[] {
+  return memberSlots.filter((one) => one !== gone);
+}
+
+export function unaskable(status: ClusterStatus, member: MemberStatus): Advice[] {
+  const host = status.hosts.get(member.hostId);
+  if (host?.agentConnected) return [];
+  const refusal = `${host?.name ?? member.hostId} cannot be reached now, so nothing can be done to ${member.name} on it.`;
+  if (!host?.failure) return [refusal];
+  // The connection to a host does not know its clusters.
+  const remedies = host.failure.remedies?.map((remedy) => ({ cluster: status.cluster.name, ...remedy }));
+  return [joined([refusal, failureAsAdvice({ ...host.failure, remedies })])];
+}
+
+/** The line that says what is run on a member's host. */
+export function runsOn(status: ClusterStatus, member: MemberStatus, what: string): Consequence['runs'][number] {
+  return { host: status.hosts.get(member.hostId)?.name ?? member.hostId, what };
+}

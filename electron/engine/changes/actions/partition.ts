@@ -1,0 +1,189 @@
+/** Cuts links between nodes for a limited time. */
+import type { FaultOf, Link } from '../../../../cluster-node/contract/fault.ts';
+import { faultTtl } from '../../../../cluster-node/contract/fault-kinds.ts';
+import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
+import { isolate } from '../../../contract/partitions.ts';
+import { type FaultNature, mustBite } from '../../monitoring/faults/pure/fault-state.ts';
+import { partitionTitle } from '../../monitoring/faults/pure/fault-title.ts';
+import { type ClusterStatus, clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
+import { availabilityAt, type Connectivity, connectivityNow } from '../../monitoring/status/connectivity.ts';
+import { CutLinks, reachOf } from '../../monitoring/status/links.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import { counted } from '../../state/failures/pure/wording.ts';
+import type { OperationRun } from '../../state/operations/operations.ts';
+import type { Outcome } from '../runner/change.ts';
+import type { ActionKind, ActionOf, ActionPort, FaultKind } from './action-kind.ts';
+import type { Draft } from './draft.ts';
+import { holdersOf, whyIdle } from './holders.ts';
+import { injectFault } from './inject.ts';
+import { electionMs, nodesNotDown, runsOn } from './on-node.ts';
+import { PROVE, proveCut, whyUnproven } from './prove-cut.ts';
+
+export const partition: ActionKind<ActionOf<'partition'>> & FaultKind<'partition'> = {
+  recordedAs: 'faultInject',
+  title: (_, { links }) => `Cut ${counted(links.length, 'link')}`,
+  words: (status, { links, ttlMs }) => {
+    const { clusterId, name } = status.cluster;
+    const isolated = isolatedBy(links, status.members);
+    const title = isolated ? `Isolate ${isolated.name}` : `Partition ${name}`;
+    return {
+      title: `${title} for ${formatDuration(ttlMs)}`,
+      run: isolated ? title : 'Cut the links',
+      targetId: isolated?.nodeId ?? clusterId,
+      tone: 'fault',
+    };
+  },
+  alias: 'isolate partition cut off disconnect network split',
+  offers: (status) => {
+    const { clusterId } = status.cluster;
+    const slots = status.members.map(({ memberSlot }) => memberSlot);
+    // With two nodes, isolating either cuts the same links.
+    const nodes = slots.length > 2 ? nodesNotDown(status) : status.members.slice(1);
+    return nodes
+      .map(({ memberSlot }) => isolate(memberSlot, slots))
+      .map((links) => ({ kind: 'partition', clusterId, links, ttlMs: faultTtl.usual }));
+  },
+  consequence,
+  nature: (fault, { members }) => natureOf(fault, members),
+  run: cut,
+};
+
+function natureOf({ kind, links }: FaultOf<'partition'>, members: Parameters<typeof partitionTitle>[1]): FaultNature {
+  return { kind, links, pausesNodes: false, title: partitionTitle(links, members) };
+}
+
+async function cut({ faults: port }: ActionPort, run: OperationRun, action: ActionOf<'partition'>): Promise<Outcome> {
+  const { clusterId, links, ttlMs } = action;
+  const observed = port.observed(clusterId);
+  const { members } = clusterStatusOf(observed);
+  const ends = members.filter(({ memberSlot }) =>
+    links.some(({ from, to }) => from === memberSlot || to === memberSlot),
+  );
+  const { holders, idle } = holdersOf(observed, ends);
+  const alive = members.filter((one) => one.alive === true).map((one) => one.memberSlot);
+  const biting = mustBite(links, { holders: holders.map((one) => one.memberSlot), alive });
+  const nodes = holders.filter((one) => biting.includes(one.memberSlot));
+  const unproven = nodes.length === 0 ? whyUnproven(observed, idle) : null;
+  const fault: FaultOf<'partition'> = { kind: 'partition', links: [...links] };
+  const nature = natureOf(fault, members);
+  return injectFault(port, run, {
+    clusterId,
+    fault,
+    nature,
+    ttlMs,
+    holders,
+    step: 'Set the deadline and cut the links',
+    proofs: [PROVE],
+    proven: async (faultId) => {
+      const dropped = await proveCut(port, run, { faultId, nodes, unproven });
+      const proof = unproven ? `. It is ${unproven}.` : `; ${counted(dropped, 'message')} dropped already.`;
+      return `Cut ${counted(links.length, 'link')} on ${counted(holders.length, 'node')} (${nature.title})${proof}`;
+    },
+  });
+}
+
+/** The one node that is cut off from all others, both ways; undefined: the partition has a different shape. */
+function isolatedBy(links: readonly Link[], members: readonly MemberStatus[]): MemberStatus | undefined {
+  if (members.length < 3 || links.length !== 2 * (members.length - 1)) return undefined;
+  return members.find(({ memberSlot }) => links.every(({ from, to }) => from === memberSlot || to === memberSlot));
+}
+
+function consequence(status: ClusterStatus, { links, ttlMs }: ActionOf<'partition'>): Draft {
+  const now = connectivityNow(status);
+  const after: Connectivity = { ...now, cut: [...now.cut, ...links] };
+  const ends = status.members.filter((one) => links.some(({ from, to }) => [from, to].includes(one.memberSlot)));
+  const { holders, idle } = holdersOf(status, ends);
+  return {
+    refusals: partitionRefusals(status, links, holders),
+    warnings: [
+      ...leaderCutWarning(status, after),
+      ...unfollowedWarning(status, after),
+      ...idle.map(
+        (one) =>
+          `${one.name} ${whyIdle(status, one)} and cannot apply the fault; the other end of each link applies it.`,
+      ),
+    ],
+    runs: holders.map((member) => {
+      const dropped = droppedAt(links, member.memberSlot, status);
+      return runsOn(
+        status,
+        member,
+        `${member.name} sets the fault to end in ${formatDuration(ttlMs)}, then drops ${dropped}`,
+      );
+    }),
+    after,
+    interruptionMs: leaderLosesQuorum(status, after) ? electionMs(status) : 0,
+    quorumBackMs: null,
+    undo: `Heal it. The nodes heal it by themselves after ${formatDuration(ttlMs)}, with or without this console.`,
+    actsIn: 'node',
+    cutLinks: [...links],
+  };
+}
+
+function partitionRefusals(status: ClusterStatus, links: readonly Link[], holders: readonly MemberStatus[]): string[] {
+  const known = new Set(status.members.map((member) => member.memberSlot));
+  const strange = links.filter(({ from, to }) => !known.has(from) || !known.has(to));
+  if (strange.length > 0) return [`There is no member ${strange.map(({ from, to }) => `${from} → ${to}`).join(', ')}.`];
+  if (links.some(({ from, to }) => from === to)) return ['A node cannot be cut off from itself.'];
+  const holding = new Set(holders.map((member) => member.memberSlot));
+  const loose = links.filter(({ from, to }) => !holding.has(from) && !holding.has(to));
+  if (loose.length === 0) return [];
+  return [
+    `Cannot cut ${listed(loose.map(({ from, to }) => `${nameOfSlot(status, from)} → ${nameOfSlot(status, to)}`))}: neither end is running and reachable.`,
+  ];
+}
+
+function leaderLosesQuorum(status: ClusterStatus, after: Connectivity): boolean {
+  const leader = status.leader?.memberSlot;
+  return leader !== undefined && !availabilityAt(after, status.quorumSize).candidates.includes(leader);
+}
+
+function leaderCutWarning(status: ClusterStatus, after: Connectivity): string[] {
+  if (!leaderLosesQuorum(status, after)) return [];
+  const availability = availabilityAt(after, status.quorumSize);
+  const names = status.members.filter((one) => availability.candidates.includes(one.memberSlot)).map((one) => one.name);
+  if (names.length === 0) return [];
+  const leader = status.members.find((member) => member.memberSlot === status.leader?.memberSlot);
+  return [
+    `${leader?.name ?? 'The leader'} loses its quorum. Writes stop for about ${electionMs(status)} ms, until ${listed(names, 'or')} leads.`,
+  ];
+}
+
+/** Running members that will not work, by name. Those that still reach the leader through other nodes keep up. */
+function unfollowedWarning(status: ClusterStatus, after: Connectivity): string[] {
+  const { leader, working } = availabilityAt(after, status.quorumSize);
+  if (leader === null) return [];
+  const links = new CutLinks(after.cut);
+  const connected = new Set([leader]);
+  for (const one of connected) for (const other of reachOf(one, after.alive, links)) connected.add(other);
+  const idle = after.alive.filter((slot) => !working.includes(slot));
+  const sentence = (slots: number[], ofOne: string, ofSeveral: string): string[] => {
+    const names = listed(slots.map((slot) => nameOfSlot(status, slot)));
+    return slots.length === 0 ? [] : [`${names} ${slots.length === 1 ? ofOne : ofSeveral}`];
+  };
+  const relayed = idle.filter((slot) => connected.has(slot));
+  const alone = idle.filter((slot) => !connected.has(slot));
+  return [
+    ...sentence(alone, 'falls behind until it heals.', 'fall behind until it heals.'),
+    ...sentence(
+      relayed,
+      'is cut off from the leader until it heals, but keeps up through other nodes.',
+      'are cut off from the leader until it heals, but keep up through other nodes.',
+    ),
+  ];
+}
+
+function droppedAt(links: readonly Link[], self: number, status: ClusterStatus): string {
+  const names = (slots: number[]) => listed(slots.map((slot) => nameOfSlot(status, slot)));
+  const out = links.filter((link) => link.from === self).map((link) => link.to);
+  const into = links.filter((link) => link.to === self).map((link) => link.from);
+  const parts = [
+    ...(out.length > 0 ? [`what it sends to ${names(out)}`] : []),
+    ...(into.length > 0 ? [`what it receives from ${names(into)}`] : []),
+  ];
+  return parts.join(' and ');
+}
+
+function nameOfSlot(status: ClusterStatus, slot: number): string {
+  return status.members.find((member) => member.memberSlot === slot)?.name ?? `member ${slot}`;
+}

@@ -1,0 +1,77 @@
+import { describe, expect, it } from 'vitest';
+import type { Action } from '../../../contract/actions.ts';
+import type { ClusterView, FaultView } from '../../../contract/model.ts';
+import { healthOf } from '../../monitoring/status/cluster-health.ts';
+import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
+import {
+  type Example,
+  faultExample,
+  NOW,
+  nodeIdOf,
+  observedExample,
+} from '../../monitoring/status/observed-example.ts';
+import { consequenceOf } from './consequence.ts';
+import { natureOf } from './registry.ts';
+
+const clusterId = 'c-00000001';
+const pause = (slot: number, ttlMs = 10_000): Action => ({ kind: 'pause', clusterId, nodeId: nodeIdOf(slot), ttlMs });
+const observed = (example: Example, place: ClusterView['place'] = 'home') => {
+  const { cluster, ...rest } = observedExample(example);
+  return { ...rest, cluster: { ...cluster, place } };
+};
+/** Node 2 stands still, as its host says. */
+const paused = () => {
+  const nature = natureOf({ kind: 'pause' }, { nodeId: nodeIdOf(2), members: observedExample({ voters: 3 }).members });
+  const nodes: FaultView['nodes'] = [{ nodeId: nodeIdOf(2), state: 'active', droppedMessages: 0, failure: null }];
+  const fault = { ...faultExample([]), ...nature, links: [...nature.links], healsAtUnixMs: NOW + 5_000, nodes };
+  return { ...observed({ voters: 3, change: { 2: { sample: false, answeredPid: 102 } } }), faults: [fault] };
+};
+
+describe('pausing a node', () => {
+  it('stops writes until the others have a leader, where it leads', () => {
+    const told = consequenceOf(observed({ voters: 3 }), pause(1));
+    expect(told).toMatchObject({
+      refusals: [],
+      after: { working: 2, tolerates: 0, writable: true },
+      expectedUnavailabilityMs: 350,
+      words: { title: 'Pause node-1 for 10 s', run: 'Pause node-1', tone: 'fault' },
+    });
+    expect(told.warnings[0]).toBe('node-1 leads. Writes stop for about 350 ms, until node-2 or node-3 leads.');
+  });
+
+  it('brings back a quorum that it takes when it ends', () => {
+    const stopped = { service: { state: 'stopped', pid: null }, sample: false } as const;
+    const told = consequenceOf(observed({ voters: 3, change: { 3: stopped } }), pause(2));
+    expect(told).toMatchObject({ after: { writable: false }, expectedUnavailabilityMs: 10_350 });
+  });
+
+  it('counts a confirmed pause, though the last sample is from before it began', () => {
+    const at = { ...observed({ voters: 3 }), faults: paused().faults };
+    expect(consequenceOf(at, pause(3))).toMatchObject({ before: { working: 2 }, after: { writable: false } });
+  });
+
+  it.each<[string, ReturnType<typeof observed>, Action, RegExp]>([
+    [
+      'a node that does not answer',
+      observed({ voters: 3, change: { 2: { sample: false } } }),
+      pause(2),
+      /does not answer/,
+    ],
+    ['longer than the watchdog of systemd waits', observed({ voters: 3 }, 'system'), pause(2, 16_000), /15 s at most/],
+  ])('is refused for %s', (_, at, action, reason) => {
+    expect(consequenceOf(at, action).refusals).toEqual([expect.stringMatching(reason)]);
+  });
+
+  it('is possible for 15 s under systemd, and for an hour elsewhere', () => {
+    expect(consequenceOf(observed({ voters: 3 }, 'system'), pause(2, 15_000)).refusals).toEqual([]);
+    expect(consequenceOf(observed({ voters: 3 }), pause(2, 3_600_000)).refusals).toEqual([]);
+  });
+
+  it('is told as what it is, and healed with the node counted as back', () => {
+    expect(healthOf(clusterStatusOf(paused())).detail).toBe(
+      '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 is paused until 22:13:25 UTC.',
+    );
+    expect(consequenceOf(paused(), pause(2)).warnings).toEqual(['node-2 is paused already; nothing to do.']);
+    expect(consequenceOf(paused(), { kind: 'healAll', clusterId })).toMatchObject({ after: { working: 3 } });
+  });
+});

@@ -1,0 +1,94 @@
+/** Pauses a node's process for a while, as on a host that hangs. Then the process resumes. */
+import { LONGEST_PAUSE_MS, USUAL_PAUSE_MS } from '../../../../cluster-node/contract/fault.ts';
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import type { FaultNature } from '../../monitoring/faults/pure/fault-state.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import { connectivityNow } from '../../monitoring/status/connectivity.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import { type Advice } from '../../state/failures/pure/advice.ts';
+import type { ActionKind, ActionOf, FaultKind } from './action-kind.ts';
+import { whyIdle } from './holders.ts';
+import { injectFault } from './inject.ts';
+import { followLeader } from './next-leader.ts';
+import { beginning, isServiceWork, markEnd, whole } from './node-service.ts';
+import * as connectivity from './on-node.ts';
+
+export const pause: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
+  recordedAs: 'faultInject',
+  title: (status, { nodeId }) => `Pause ${connectivity.nameOf(status, nodeId)}`,
+  words: (status, { nodeId, ttlMs }) => ({
+    title: `Pause ${connectivity.nameOf(status, nodeId)} for ${formatDuration(ttlMs)}`,
+    tone: 'fault',
+  }),
+  alias: 'freeze hang suspend sigstop halt',
+  offers: (status) => {
+    const { clusterId } = status.cluster;
+    const running = connectivity.nodesThatAre(status, 'leader', 'follower', 'candidate', 'minority');
+    return running.map(({ nodeId }) => ({ kind: 'pause', clusterId, nodeId, ttlMs: USUAL_PAUSE_MS }));
+  },
+  already: ({ members }, { nodeId }) => {
+    const member = members.find((one) => one.nodeId === nodeId);
+    return member?.pausedBy ? `${member.name} is paused` : null;
+  },
+  consequence: (status, { nodeId, ttlMs }) =>
+    connectivity.onNode(status, nodeId, (member) => {
+      const { name, service, memberSlot } = member;
+      const after = connectivity.goneFrom(connectivityNow(status), memberSlot);
+      return {
+        refusals: refusals(status, member, ttlMs),
+        warnings: [
+          ...connectivity.leaderWarning(status, member, after),
+          `Connections to ${name} stay open, but it answers nothing for ${formatDuration(ttlMs)}.`,
+        ],
+        runs: [
+          connectivity.runsOn(
+            status,
+            member,
+            `arm the end in ${formatDuration(ttlMs)}, then kill -STOP ${service?.pid} (${name})`,
+          ),
+        ],
+        after,
+        interruptionMs: connectivity.interruptionMs(status, member),
+        quorumBackMs: ttlMs + connectivity.electionMs(status),
+        undo: `Heal it. Its host resumes ${name} after ${formatDuration(ttlMs)}, with or without this console.`,
+      };
+    }),
+  clashesWith: ({ nodeId }, running) => isServiceWork(running, [nodeId]),
+  nature: (_, { nodeId, members }) => natureOf(members.find((one) => one.nodeId === nodeId)?.name ?? nodeId),
+  run: async ({ nodes, faults }, run, action) => {
+    const { clusterId, ttlMs } = action;
+    const began = beginning(nodes, action);
+    const { member, led } = began;
+    return injectFault(faults, run, {
+      clusterId,
+      fault: { kind: 'pause' },
+      nature: natureOf(member.name),
+      ttlMs,
+      holders: [member],
+      step: 'Set the deadline and stop the process',
+      proofs: led ? [whole('Follow the leader')] : [],
+      proven: async () => {
+        // The pause begins only now, because starting the process that ends it took some time.
+        markEnd(nodes, began);
+        const otherwise = ' No other node leads: writes wait until it resumes.';
+        const leader = led ? await followLeader(nodes, run, began, { withinMs: ttlMs, otherwise }) : '';
+        return `${member.name} is paused and resumes after ${formatDuration(ttlMs)}.${leader}`;
+      },
+    });
+  },
+};
+
+function natureOf(name: string): FaultNature {
+  return { kind: 'pause', links: [], pausesNodes: true, title: `${name} (paused)` };
+}
+
+function refusals(status: ClusterStatus, member: MemberStatus, ttlMs: number): Advice[] {
+  const { cluster } = status;
+  if (member.alive !== true) return [`${member.name} ${whyIdle(status, member)}, so it cannot be paused.`];
+  const longestMs = LONGEST_PAUSE_MS[cluster.place];
+  if (ttlMs > longestMs)
+    return [
+      `On ${cluster.name} a pause may last ${formatDuration(longestMs)} at most: systemd restarts a node that stands still for longer.`,
+    ];
+  return connectivity.unaskable(status, member);
+}

@@ -1,0 +1,59 @@
+/** Verifies a partition: the nodes that apply it must drop messages. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import type { ObservedCluster } from '../../monitoring/status/observed-cluster.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { counted } from '../../state/failures/pure/wording.ts';
+import type { OperationRun, StepName } from '../../state/operations/operations.ts';
+import type { FaultPort } from './fault-port.ts';
+import { whyIdle } from './holders.ts';
+
+export const PROVE: StepName = { hostId: null, host: null, step: 'Check the effect' };
+/** Heartbeats cross every link many times in this time. */
+const BITE_WITHIN_MS = 3000;
+const LOOK_EVERY_MS = 50;
+
+/** For a partition that cuts no link between two running nodes. No message is sent that could be dropped. */
+export function whyUnproven(observed: ObservedCluster, idle: readonly MemberStatus[]): string {
+  const why = idle.map((one) => `${one.name} ${whyIdle(observed, one)}`);
+  return `not confirmed yet: nothing is sent on the cut links${why.length > 0 ? `, since ${listed(why)}` : ''}`;
+}
+
+/** Waits until each of these nodes has dropped something; returns how many messages were dropped in all. */
+export async function proveCut(
+  port: FaultPort,
+  run: OperationRun,
+  at: { faultId: string; nodes: readonly MemberStatus[]; unproven: string | null },
+): Promise<number> {
+  let dropped = 0;
+  await run.step(PROVE, async () => {
+    if (at.unproven !== null) return { state: 'unknown', detail: at.unproven };
+    const endsAt = port.clock() + BITE_WITHIN_MS;
+    for (;;) {
+      run.signal.throwIfAborted();
+      const seen = await Promise.all(at.nodes.map((node) => droppedOn(port, { faultId: at.faultId, node })));
+      dropped = seen.reduce((sum, one) => sum + one.dropped, 0);
+      const silent = seen.filter((one) => one.dropped === 0).map((one) => one.name);
+      if (silent.length === 0) return { state: 'succeeded', detail: `${counted(dropped, 'message')} dropped` };
+      if (port.clock() > endsAt) throw neverBit(silent);
+      await delay(LOOK_EVERY_MS, undefined, { signal: run.signal });
+    }
+  });
+  return dropped;
+}
+
+async function droppedOn(port: FaultPort, at: { faultId: string; node: MemberStatus }) {
+  const { nodeId, hostId, name } = at.node;
+  const held = await port.agents.call(hostId, 'listFaults', { nodeId });
+  port.ledger.noteHeld(nodeId, held);
+  return { name, dropped: held.faults.find((fault) => fault.faultId === at.faultId)?.droppedMessages ?? 0 };
+}
+
+function neverBit(silent: readonly string[]): FailureError {
+  return new FailureError({
+    kind: 'notInjected',
+    message: `${listed(silent)} accepted the fault but dropped no message within ${formatDuration(BITE_WITHIN_MS)}, so the fault was removed.`,
+    nextStep: 'Check that these nodes are connected to their peers, then inject the fault again.',
+  });
+}

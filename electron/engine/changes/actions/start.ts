@@ -1,0 +1,115 @@
+/** Starts one stopped node, or several at once. After a lost quorum, none can catch up until enough of them run. */
+
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import type { NodePort } from '../../monitoring/live/node-port.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import { connectivityNow } from '../../monitoring/status/connectivity.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+import { type Advice, advice } from '../../state/failures/pure/advice.ts';
+import type { OperationRun } from '../../state/operations/operations.ts';
+import type { Outcome } from '../runner/change.ts';
+import { follow, memberOf } from '../runner/follow.ts';
+import { joinOutcomes } from '../runner/runner.ts';
+import type { ActionKind, ActionOf } from './action-kind.ts';
+import { catchUp } from './catch-up.ts';
+import type { Draft } from './draft.ts';
+import { beginning, isServiceWork, onHost, serve } from './node-service.ts';
+import { nameOf, nodesThatAre, noSuchNode, refused, runsOn, unaskable } from './on-node.ts';
+
+export const nodeStart: ActionKind<ActionOf<'nodeStart'>> = {
+  recordedAs: 'nodeStart',
+  title: (status, { nodeId }) => `Start ${nameOf(status, nodeId)}`,
+  alias: 'boot run up launch resume',
+  offers: (status) => {
+    const { clusterId } = status.cluster;
+    const down = nodesThatAre(status, 'stopped', 'failed', 'unknown');
+    return down.map(({ nodeId }) => ({ kind: 'nodeStart', clusterId, nodeId }));
+  },
+  already: (status, { nodeId }) => runsAlready(status, nodeId),
+  consequence: (status, { nodeId }) => consequence(status, [nodeId]),
+  clashesWith: ({ nodeId }, running) => isServiceWork(running, [nodeId]),
+  run: async ({ nodes }, run, action) => {
+    const began = beginning(nodes, action);
+    run.announce([onHost(began, 'Start'), onHost(began, 'Catch up')]);
+    await serve(nodes, run, { began, step: 'Start', call: 'start', wanted: 'running' });
+    return catchUp(nodes, run, { began, exceptPid: null, what: 'runs' });
+  },
+};
+
+export const nodesStart: ActionKind<ActionOf<'nodesStart'>> = {
+  recordedAs: 'nodeStart',
+  title: (status, { nodeIds }) => `Start ${listed(nodeIds.map((nodeId) => nameOf(status, nodeId)))}`,
+  words: (_, { nodeIds }) => ({ targetId: nodeIds.join(' ') }),
+  alias: 'boot run up launch resume quorum recover',
+  offers: (status) => {
+    const { clusterId } = status.cluster;
+    const nodeIds = nodesThatAre(status, 'stopped', 'failed').map(({ nodeId }) => nodeId);
+    return nodeIds.length > 1 ? [{ kind: 'nodesStart', clusterId, nodeIds }] : [];
+  },
+  already: (status, { nodeIds }) => {
+    const each = nodeIds.map((nodeId) => runsAlready(status, nodeId));
+    return each.includes(null) ? null : each.join(' already; nothing to do. ');
+  },
+  consequence: (status, { nodeIds }) => consequence(status, nodeIds),
+  clashesWith: ({ nodeIds }, running) => isServiceWork(running, nodeIds),
+  run: ({ nodes }, run, action) => startSeveral(nodes, run, action),
+};
+
+/** A running service with a `reason` still needs a start, for example because its supervisor is missing. */
+function runsAlready({ members }: ClusterStatus, nodeId: string): string | null {
+  const member = members.find((one) => one.nodeId === nodeId);
+  if (member?.service?.state !== 'running' || member.service.reason !== null) return null;
+  return member.pausedBy === null ? `${member.name} runs` : null;
+}
+
+function consequence(status: ClusterStatus, nodeIds: readonly string[]): Draft {
+  const members = status.members.filter((one) => nodeIds.includes(one.nodeId));
+  const missing = nodeIds.find((nodeId) => !members.some((one) => one.nodeId === nodeId));
+  return missing === undefined ? start(status, members) : refused(status, noSuchNode(status, missing));
+}
+
+function paused({ cluster: { name: cluster } }: ClusterStatus, { name, pausedBy }: MemberStatus): Advice[] {
+  if (pausedBy === null) return [];
+  return [advice(`${name} is paused, not stopped. Heal that fault to resume it.`, { kind: 'healFaults', cluster })];
+}
+
+function start(status: ClusterStatus, members: readonly MemberStatus[]): Draft {
+  const now = connectivityNow(status);
+  const started = members.map((member) => member.memberSlot);
+  return {
+    refusals: members.flatMap((member) => [...unaskable(status, member), ...paused(status, member)]),
+    warnings: [],
+    runs: members.map((member) => runsOn(status, member, `start ${member.name} under its supervisor`)),
+    after: {
+      ...now,
+      alive: [...new Set([...now.alive, ...started])].sort((a, b) => a - b),
+      unheard: now.unheard.filter((memberSlot) => !started.includes(memberSlot)),
+    },
+    onlyStarts: true,
+    interruptionMs: 0,
+    quorumBackMs: null,
+    undo: `Stop ${listed(members.map(({ name }) => name))}.`,
+  };
+}
+
+async function startSeveral(
+  port: NodePort,
+  run: OperationRun,
+  { clusterId, nodeIds }: ActionOf<'nodesStart'>,
+): Promise<Outcome> {
+  const nodes = nodeIds.map((nodeId) => beginning(port, { clusterId, nodeId }));
+  run.announce(nodes.flatMap((began) => [onHost(began, 'Start'), onHost(began, 'Catch up')]));
+  const starts = await Promise.allSettled(
+    nodes.map((began) => serve(port, run, { began, step: 'Start', call: 'start', wanted: 'running' })),
+  );
+  const started = nodes.filter((_, at) => starts[at]?.status === 'fulfilled');
+  // Waits for all of them. Otherwise the first one would report a missing quorum while the others are starting.
+  const wait = { clusterId, timeoutMs: limitMs.reports, signal: run.signal };
+  await follow(port, wait, (status) => started.every(({ nodeId }) => memberOf(status, nodeId).alive) || null);
+  const outcomes = await Promise.all(
+    started.map((began) => catchUp(port, run, { began, exceptPid: null, what: 'runs' })),
+  );
+  for (const start of starts) if (start.status === 'rejected') throw start.reason;
+  return joinOutcomes(outcomes);
+}

@@ -1,0 +1,32 @@
+/** The steps of an action, whichever way its kind gives them. */
+import type { Action } from '../../../contract/actions.ts';
+import type { Consent } from '../../../contract/consent.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import type { OperationRun } from '../../state/operations/operations.ts';
+import type { Outcome } from '../runner/change.ts';
+import { joinOutcomes } from '../runner/runner.ts';
+import { stopVoter } from '../runner/stop-voter.ts';
+import type { ActionPort, ActionStep } from './action-kind.ts';
+import { kindOf } from './registry.ts';
+
+/** Empty if another change does the work. */
+export function stepsOf(status: ClusterStatus, action: Action): readonly ActionStep[] {
+  const kind = kindOf(action);
+  if ('steps' in kind) return kind.steps(status, action);
+  return 'run' in kind ? [{ title: action.kind, says: [], run: (port, run) => kind.run(port, run, action) }] : [];
+}
+
+/** For a drill, which has its own admission and audit entry. */
+export async function runInDrill(
+  port: ActionPort,
+  run: OperationRun,
+  { action, consent }: { readonly action: Action; readonly consent: Consent },
+): Promise<Outcome> {
+  const { nodes } = port;
+  const outcomes: Outcome[] = [];
+  for (const step of stepsOf(nodes.status(action.clusterId), action)) {
+    const work = () => step.run(port, run);
+    outcomes.push(await (step.stops ? stopVoter(nodes, { ...step.stops, consent, signal: run.signal }, work) : work()));
+  }
+  return joinOutcomes(outcomes);
+}

@@ -1,0 +1,143 @@
+/** What a planned stop does when the cluster is no longer as its preview showed it. */
+import { expect, it } from 'vitest';
+import { STOP_TURN_MS, type TurnResult } from '../../../../cluster-node/contract/maintenance.ts';
+import type { Action } from '../../../contract/actions.ts';
+import type { Consent } from '../../../contract/consent.ts';
+import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
+import { type Example, NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+import { refuseOutdated } from '../runner/consent.ts';
+import { stopVoter } from '../runner/stop-voter.ts';
+import { down, ScriptedCluster } from './cluster-under-test.ts';
+import { consentToCheck, consequenceOf } from './consequence.ts';
+
+const clusterId = 'c-00000001';
+const nodeId = nodeIdOf(2);
+const whole = { voters: 3 };
+const withoutThird = (voters: number) => ({ voters, change: { 3: down('stopped') } });
+const granted: TurnResult = { kind: 'done', isChanged: true, turnId: 't' };
+const preview = (example: Example, action: Action = { kind: 'nodeStop', clusterId, nodeId }) =>
+  consequenceOf(observedExample(example), action);
+
+/** Stops node-2. Returns what happened, or the failure if it was not stopped. */
+async function stop(cluster: ScriptedCluster, consent: Consent): Promise<string> {
+  const planned = { nodeId, verb: 'stop', consent, signal: new AbortController().signal } as const;
+  try {
+    await stopVoter(cluster, planned, async () => cluster.happened.push('stops'));
+    return cluster.happened.filter((what, at, all) => at >= all.lastIndexOf('takeTurn') && what !== 'waits').join();
+  } catch (error) {
+    if (cluster.happened.includes('stops')) throw error;
+    const { kind, message } = failureOf(error);
+    return `${kind}: ${message}`;
+  }
+}
+
+it('stops within the turn and without a wait, if nothing has changed', async () => {
+  const cluster = new ScriptedCluster(whole);
+  await stop(cluster, preview(whole).consent);
+  expect(cluster.happened).toEqual(['takeTurn', 'stops', 'releaseTurn']);
+});
+
+it('says which node no longer serves, and whether writes would stop', async () => {
+  expect(await stop(new ScriptedCluster(withoutThird(3)), preview(whole).consent)).toMatch(
+    /^consentOutdated: .* node-3 no longer serves. Writes would stop.* node-2 was not stopped/,
+  );
+  expect(await stop(new ScriptedCluster(withoutThird(5)), preview({ voters: 5 }).consent)).toMatch(
+    /^consentOutdated: .* node-3 no longer serves. node-2 was not stopped/,
+  );
+});
+
+it.for([3, 5])('waits for a node that is on its way back, among %i', async (voters) => {
+  const cluster = new ScriptedCluster({ voters, change: { 3: down('restarting') } });
+  cluster.next = { voters };
+  expect(await stop(cluster, preview({ voters }).consent)).toBe('takeTurn,stops,releaseTurn');
+});
+
+it('does not wait for a node that was stopped', async () => {
+  const cluster = new ScriptedCluster({ voters: 5, change: { 3: down('stopped'), 4: down('restarting') } });
+  expect(await stop(cluster, preview({ voters: 5 }).consent)).toMatch(/^consentOutdated/);
+  expect(cluster.happened).toEqual([]);
+});
+
+it.for([withoutThird(3), { voters: 2 }])('causes an outage that was shown: %j', async (example) => {
+  expect(await stop(new ScriptedCluster(example), preview(example).consent)).toBe('stops');
+});
+
+it('does not take an accepted outage to other members or another generation', async () => {
+  const { consent } = preview({ voters: 2 });
+  expect(await stop(new ScriptedCluster(whole), consent)).toMatch(/^consentOutdated: .*members of orders have changed/);
+  expect(await stop(new ScriptedCluster({ voters: 2 }), { ...consent, generation: 2 })).toMatch(
+    /restored or recovered/,
+  );
+});
+
+it('believes the nodes, which know of a death first', async () => {
+  const cluster = new ScriptedCluster(whole);
+  cluster.answer = () => ({ kind: 'wouldLoseQuorum', reason: 'node-3 does not answer.', isIdle: false });
+  expect(await stop(cluster, preview(whole).consent)).toMatch(/^wouldLoseQuorum: .*node-3 does not answer/);
+});
+
+it('decides on new samples where nodes of an earlier release have no turn', async () => {
+  const [stays, dies] = [new ScriptedCluster(whole), new ScriptedCluster(whole)];
+  for (const cluster of [stays, dies]) cluster.isOfEarlierRelease = true;
+  dies.next = withoutThird(3);
+  expect(await stop(stays, preview(whole).consent)).toBe('stops');
+  expect(await stop(dies, preview(whole).consent)).toMatch(/^consentOutdated/);
+});
+
+it('outwaits the turn that a killed console has left, but no other', async () => {
+  const [left, taken] = [new ScriptedCluster(whole), new ScriptedCluster(whole)];
+  taken.answer = () => ({ kind: 'held', reason: 'node-3 is being stopped.' });
+  left.answer = () => (left.nowUnixMs < NOW + STOP_TURN_MS ? taken.answer() : granted);
+  expect(await stop(left, preview(whole).consent)).toBe('takeTurn,stops,releaseTurn');
+  expect(await stop(taken, preview(whole).consent)).toMatch(/^busy/);
+});
+
+it('checks again if it was suspended while it took the turn', async () => {
+  const cluster = new ScriptedCluster(whole);
+  cluster.answer = () => {
+    cluster.nowUnixMs += STOP_TURN_MS;
+    cluster.example = withoutThird(3);
+    return granted;
+  };
+  expect(await stop(cluster, preview(whole).consent)).toMatch(/^consentOutdated/);
+});
+
+it('gives up if every turn is half over when it hears of it', async () => {
+  const cluster = new ScriptedCluster(whole);
+  cluster.answer = () => {
+    cluster.nowUnixMs += STOP_TURN_MS;
+    return granted;
+  };
+  expect(await stop(cluster, preview(whole).consent)).toMatch(/answers take too long/);
+});
+
+it('depends on a host in maintenance only if the preview warned of it', async () => {
+  const maintenance = { turnId: 'm', nodeId: nodeIdOf(3), remainingMs: 600_000 };
+  const beside = (voters: number, shown: Example) => {
+    const cluster = new ScriptedCluster({ voters });
+    cluster.answer = () => ({ kind: 'held', reason: '', inMaintenance: maintenance.nodeId });
+    return stop(cluster, preview(shown).consent);
+  };
+  expect(await beside(3, whole)).toMatch(/^wouldLoseQuorum: .*host-3 is in maintenance/);
+  expect(await beside(3, { voters: 3, change: { 1: { sample: { maintenance } } } })).toBe('takeTurn,stops');
+  expect(await beside(5, { voters: 5 })).toBe('takeTurn,stops');
+});
+
+it("does not end the maintenance of the node's own host", async () => {
+  const cluster = new ScriptedCluster(whole);
+  cluster.answer = () => ({ ...granted, isChanged: false });
+  expect(await stop(cluster, preview(whole).consent)).toBe('takeTurn,stops');
+});
+
+it('holds a fault to its preview too, but not an action that takes nothing away', () => {
+  const now = withoutThird(3);
+  const accept = (action: Action) => () =>
+    refuseOutdated(
+      preview(whole, action).consent,
+      clusterStatusOf(observedExample(now)),
+      consentToCheck(preview(now, action)),
+    );
+  expect(accept({ kind: 'pause', clusterId, nodeId, ttlMs: 5000 })).toThrow('Writes would stop');
+  expect(accept({ kind: 'nodeStart', clusterId, nodeId })).not.toThrow();
+});

@@ -1,0 +1,47 @@
+/** Stores the keys of an adopted cluster in this console's state folder. */
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { DutiesFile } from '../../../../cluster-node/contract/duties.ts';
+import type { ClusterKeys } from '../../state/certificates/cluster-keys.ts';
+import { writeDurably } from '../../state/certificates/key-files.ts';
+import type { FoundNode } from './found-on-host.ts';
+
+/** Keeps the nodes' certificates and keys, so that the next plan has nothing to replace. */
+export async function keepNodeKeys(dir: string, nodes: readonly FoundNode[]): Promise<void> {
+  for (const { nodeId, tls } of nodes)
+    for (const leaf of ['peer', 'client']) {
+      const [certificate, key] = [tls.get(`${leaf}.pem`), tls.get(`${leaf}.key`)];
+      if (certificate === undefined || key === undefined) continue;
+      await writeDurably(join(dir, `${nodeId}-${leaf}.key`), key);
+      await writeDurably(join(dir, `${nodeId}-${leaf}.pem`), certificate);
+    }
+}
+
+/**
+ * Stores the authorities that the nodes trust. A key of any other one is deleted, with the operator's certificate. A
+ * replacement that this console has begun stays if the hosts are still in it. `issuer`: the chain of the cluster's
+ * intermediate.
+ */
+export async function keepAuthorities(
+  keys: ClusterKeys,
+  trusted: readonly string[],
+  issuer?: readonly string[],
+): Promise<void> {
+  const before = await keys.authorityHere();
+  const isKnown = trusted.every((one) => before.certificates.includes(one));
+  const isOwn = before.pair !== null && trusted.includes(before.pair.certificate);
+  if (isKnown && isOwn && (await keys.rotation.current()) !== null) return;
+  if (isOwn) await writeDurably(join(keys.dir, 'ca.key'), before.pair.key);
+  else for (const name of ['ca.key', 'operator.pem', 'operator.key']) await rm(join(keys.dir, name), { force: true });
+  await writeDurably(join(keys.dir, 'ca.pem'), trusted.join(''));
+  await keys.issuers.adopt(issuer);
+  await keys.rotation.abandon();
+  await keys.issuers.share();
+}
+
+/** The duties of the last change that reached any of these nodes. null: none has duties. */
+export function newestDuties(nodes: readonly FoundNode[]): DutiesFile | null {
+  return (
+    nodes.flatMap(({ duties }) => duties ?? []).toSorted((a, b) => b.duties.revision - a.duties.revision)[0] ?? null
+  );
+}

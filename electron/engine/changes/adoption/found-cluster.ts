@@ -1,0 +1,233 @@
+/** Selects the valid record of a cluster from what the hosts have, and finds differences from it. Pure. */
+import * as z from 'zod';
+import { namedIn } from '../../../../cluster-node/contract/node-config.ts';
+import { nameSchema } from '../../../contract/model.ts';
+import { settingTexts } from '../../../contract/settings.ts';
+import { certificatesIn } from '../../state/certificates/certificates.ts';
+import { fingerprintOf } from '../../state/certificates/validity.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { type Advice } from '../../state/failures/pure/advice.ts';
+import { type ClusterRecord, type SignedRecord, verifyRecord } from '../record/cluster-record.ts';
+import { isSuperseded, orElse, wayToNewAuthority } from '../record/judge.ts';
+import type { FoundNode, FoundOnHost } from './found-on-host.ts';
+
+/** The cluster that the hosts know. Throws FailureError `noRecord`, `whichCluster`. */
+export function clusterIdIn(found: readonly FoundOnHost[], wanted: string | null): string {
+  const named = new Map<string, string>();
+  for (const { records } of found)
+    for (const [clusterId, text] of records) named.set(clusterId, nameIn(text) ?? named.get(clusterId) ?? clusterId);
+  const matching = [...named].filter(([id, name]) => wanted === null || wanted === id || wanted === name);
+  const [only, ...others] = matching;
+  if (only !== undefined && others.length === 0) return only[0];
+  if (only === undefined)
+    throw new FailureError({
+      kind: 'noRecord',
+      message:
+        named.size === 0
+          ? 'The hosts that were asked have no record of a cluster.'
+          : `The hosts that were asked have no record of ${wanted}; they have: ${say(named)}.`,
+      nextStep: 'Name hosts that carry its nodes. A cluster from an older version gets a record with its next apply.',
+    });
+  throw new FailureError({
+    kind: 'whichCluster',
+    message: `The hosts that were asked carry several clusters: ${say(new Map(matching))}.`,
+    nextStep: 'Give the name or id of the cluster.',
+  });
+}
+
+function say(named: ReadonlyMap<string, string>): string {
+  return [...named].map(([id, name]) => `${name} (${id})`).join(', ');
+}
+
+const namedSchema = z.object({ cluster: z.object({ name: nameSchema }) });
+
+/** The name in a record that is not verified yet. Only used to search. */
+function nameIn(text: string): string | null {
+  try {
+    return namedSchema.parse(JSON.parse(text)).cluster.name;
+  } catch {
+    return null;
+  }
+}
+
+export interface Believed {
+  /** Certificates as PEM. */
+  readonly authorities: readonly string[];
+  readonly isKnown: boolean;
+}
+
+export interface BeliefInput {
+  readonly clusterId: string;
+  /** Certificates of the cluster that this console has. */
+  readonly here: readonly string[];
+  /** Given by the operator. null: not given. */
+  readonly fingerprint: string | null;
+}
+
+/**
+ * Authorities whose signatures are accepted. Throws FailureError `noAuthority`, `authoritiesDiffer`,
+ * `wrongAuthority`.
+ */
+export function believedAuthorities(found: readonly FoundOnHost[], input: BeliefInput): Believed {
+  const { clusterId, here, fingerprint } = input;
+  const byHost = found
+    .map(({ host, nodes }) => ({ host: host.name, shown: nodes.flatMap((node) => certificatesOf(node, clusterId)) }))
+    .filter(({ shown }) => shown.length > 0);
+  const all = [...here, ...byHost.flatMap(({ shown }) => shown)];
+  if (fingerprint !== null) {
+    const named = all.find((one) => fingerprintOf(one) === fingerprint.trim());
+    if (named !== undefined) return { authorities: [named], isKnown: true };
+    const shown = [...new Set(all.map(fingerprintOf))].join(', ') || 'none';
+    throw new FailureError({
+      kind: 'wrongAuthority',
+      message: `No host shows the CA ${fingerprint}; what is shown: ${shown}. Nothing was taken over.`,
+      nextStep: 'Compare the fingerprint with the console that has the cluster, and ask whether these are its hosts.',
+    });
+  }
+  if (here.length > 0) return { authorities: here, isKnown: true };
+  const shared = byHost[0]?.shown.filter((one) => byHost.every(({ shown }) => shown.includes(one))) ?? [];
+  if (shared.length > 0) return { authorities: shared, isKnown: false };
+  throw new FailureError({
+    kind: byHost.length === 0 ? 'noAuthority' : 'authoritiesDiffer',
+    message:
+      byHost.length === 0
+        ? `None of the hosts has a node of ${clusterId} with the certificate of its CA.`
+        : `The hosts show different CAs for ${clusterId}: ${byHost.map(({ host, shown }) => `${host} ${shown.map(fingerprintOf).join(' ')}`).join('; ')}. Nothing was taken over.`,
+    nextStep:
+      byHost.length === 0
+        ? 'Select hosts that carry nodes of the cluster.'
+        : 'Give the fingerprint of its CA. The other console shows it when it exports keys.',
+  });
+}
+
+/**
+ * The authority that signed the record, and all others that most nodes trust, oldest first: there are several while one
+ * replaces another, and clients may have moved to a new one that a node still lacks. What fewer nodes trust is not
+ * taken, because an apply would bring it to all.
+ */
+export function trustedAuthorities(found: readonly FoundOnHost[], clusterId: string, signer: string): string[] {
+  const lists = found.flatMap(({ nodes }) => nodes.map((node) => certificatesOf(node, clusterId)));
+  // A node that does not trust the signer was left out of the replacement, and says nothing about the present.
+  const current = lists.some((list) => list.includes(signer)) ? lists.filter((list) => list.includes(signer)) : lists;
+  const longestFirst = current.filter((list) => list.length > 0).toSorted((a, b) => b.length - a.length);
+  const isOfMost = (one: string) => longestFirst.filter((list) => list.includes(one)).length > longestFirst.length / 2;
+  return [...new Set([...longestFirst.flat().filter(isOfMost), signer])];
+}
+
+function certificatesOf(node: FoundNode, clusterId: string): string[] {
+  if (node.config?.clusterId !== clusterId) return [];
+  return certificatesIn(node.tls.get('ca.pem') ?? '');
+}
+
+export interface NewestRecord {
+  readonly signed: SignedRecord;
+  /** One sentence for each host with a different record. */
+  readonly differences: readonly string[];
+  /** Digests of the other records with its number. */
+  readonly rivals: string[];
+}
+
+/**
+ * The record with the highest number that is not superseded. If several have that number, the most frequent one. Throws
+ * FailureError `recordNotOurs`.
+ */
+export function newestRecord(
+  found: readonly FoundOnHost[],
+  clusterId: string,
+  authorities: readonly string[],
+): NewestRecord {
+  const valid: { host: string; signed: SignedRecord }[] = [];
+  const bad: string[] = [];
+  let way: Advice | null = null;
+  for (const { host, records } of found) {
+    const text = records.get(clusterId);
+    if (text === undefined) continue;
+    try {
+      valid.push({ host: host.name, signed: verifyRecord(text, authorities) });
+    } catch (error) {
+      way ??= wayToNewAuthority(host.name, text, authorities);
+      bad.push(`The record on ${host.name} cannot be trusted: ${(error as Error).message}.`);
+    }
+  }
+  const votes = (one: SignedRecord) => valid.filter(({ signed }) => signed.digest === one.digest).length;
+  const current = valid.filter(
+    ({ signed }) => !valid.some((other) => isSuperseded(signed, other.signed.record.cluster)),
+  );
+  const [best] = current.toSorted(
+    (a, b) => b.signed.record.sequence - a.signed.record.sequence || votes(b.signed) - votes(a.signed),
+  );
+  if (best === undefined)
+    throw new FailureError({
+      kind: 'recordNotOurs',
+      message: `No host has a record of ${clusterId} that can be trusted. ${bad.join(' ')} Nothing was taken over.`,
+      ...orElse(way, 'find out who changed it, and ask other hosts of the cluster.'),
+    });
+  const { sequence } = best.signed.record;
+  const others = valid
+    .filter(({ signed }) => signed.digest !== best.signed.digest)
+    .map(({ host, signed: { record } }) =>
+      record.sequence === sequence
+        ? `The record on ${host} has the same number ${sequence} but different content: two consoles wrote at once.`
+        : `The record on ${host} is ${record.sequence < sequence ? 'older' : 'of an earlier generation'} (number ${record.sequence}, the newest is ${sequence}).`,
+    );
+  const rivals = valid.flatMap(({ signed: { digest, record } }) =>
+    record.sequence === sequence && digest !== best.signed.digest ? digest : [],
+  );
+  return { signed: best.signed, differences: [...bad, ...others], rivals };
+}
+
+/** Differences between the record and what was found on the hosts. */
+export function differencesIn(record: ClusterRecord, found: readonly FoundOnHost[]): string[] {
+  const { cluster, members } = record;
+  const differences: string[] = [];
+  if (record.lastOperation.result === 'inProgress')
+    differences.push(
+      `"${record.lastOperation.title}" by ${record.lastOperation.who} has begun, and its end is not recorded.`,
+    );
+  for (const { host, records, nodes } of found) {
+    const ours = nodes.filter(({ config }) => config?.clusterId === cluster.clusterId);
+    if (ours.length > 0 && !records.has(cluster.clusterId)) differences.push(`${host.name} has no record.`);
+    for (const node of ours) {
+      const member = members.find(({ nodeId }) => nodeId === node.nodeId);
+      if (member === undefined)
+        differences.push(`${host.name} carries ${node.nodeId}, which the record does not name.`);
+      else differences.push(...differencesOf(record, member, { host: host.name, node }));
+    }
+  }
+  return differences;
+}
+
+function differencesOf(
+  { cluster }: ClusterRecord,
+  member: ClusterRecord['members'][number],
+  { host, node }: { host: string; node: FoundNode },
+): string[] {
+  const { config } = node;
+  const own = config === null ? undefined : namedIn(config).find((one) => one.nodeId === member.nodeId);
+  type Shown = string | number | null | undefined;
+  const pairs: [string, Shown, Shown][] = [
+    ['its address', member.address, own?.address],
+    ['its client address', member.clientAddress ?? 'the same', own && (own.clientAddress ?? 'the same')],
+    ['where it listens for peers', member.listenPeer ?? 'the default', config && (config.listenPeer ?? 'the default')],
+    [
+      'where it listens for clients',
+      member.listenClient ?? 'the default',
+      config && (config.listenClient ?? 'the default'),
+    ],
+    ['its port for peers', member.peerPort, own?.peerPort],
+    ['its port for clients', member.clientPort, own?.clientPort],
+    ['its heartbeat', cluster.heartbeatMs, config?.heartbeatMs],
+    ['its election timeout', cluster.electionTimeoutMs, config?.electionTimeoutMs],
+    ...Object.values(settingTexts).map(({ label, show }): [string, Shown, Shown] => [
+      `its ${label.toLowerCase()}`,
+      show(cluster.settings ?? {}),
+      // The configuration does not have the names in the certificates.
+      config && show({ ...config, tlsSans: cluster.settings?.tlsSans }),
+    ]),
+    ['its release', cluster.releaseVersion, node.releaseVersion],
+    ['its runtime', cluster.runtimeVersion, node.runtimeVersion],
+  ];
+  return pairs
+    .filter(([, says, is]) => says !== is)
+    .map(([what, says, is]) => `${member.name} on ${host}: ${what} is ${is ?? 'unreadable'}, the record says ${says}.`);
+}

@@ -1,0 +1,150 @@
+/**
+ * Reads everything about clusters from a host, for a console that knows none of them: records, nodes and their files.
+ * Changes nothing. Private keys are only read when a cluster is adopted. All data comes through standard output,
+ * which is never logged.
+ */
+import { type DutiesFile, dutiesIn } from '../../../../cluster-node/contract/duties.ts';
+import type { PlaceName } from '../../../../cluster-node/contract/host-layout.ts';
+import { type HostPlace, hostPlace, nodeLayout } from '../../../../cluster-node/contract/host-layout.ts';
+import { nodeConfigSchema } from '../../../../cluster-node/contract/node-config.ts';
+import { loginFor } from '../../hosts/port/host-port.ts';
+import { hasFolder } from '../../hosts/port/probes.ts';
+import type { ReadingScript } from '../../hosts/port/script.ts';
+import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
+import type { StoredHost } from '../../state/store/records.ts';
+import type { ClusterContext } from '../install/host/context.ts';
+
+export interface FoundNode {
+  readonly nodeId: string;
+  /** null: it cannot be read. */
+  readonly config: ReturnType<typeof nodeConfigSchema.parse> | null;
+  /** Keyed by file name in its `tls` folder. */
+  readonly tls: ReadonlyMap<string, string>;
+  /** Read only with the keys. */
+  readonly duties?: DutiesFile | null;
+  /** Name of the version's folder. null: unknown. */
+  readonly runtimeVersion: string | null;
+  readonly releaseVersion: string | null;
+}
+
+export interface FoundOnHost {
+  readonly host: StoredHost;
+  readonly place: PlaceName;
+  /** Keyed by cluster id. */
+  readonly records: ReadonlyMap<string, string>;
+  readonly nodes: readonly FoundNode[];
+}
+
+const certificateFiles = ['ca.pem', 'peer.pem', 'client.pem'];
+const keyFiles = ['peer.key', 'client.key'];
+
+export const findClusters: ReadingScript<
+  { place: HostPlace; withKeys: boolean },
+  Pick<FoundOnHost, 'records' | 'nodes'>
+> = {
+  name: 'findClusters',
+  effect: 'reads',
+  shell: ({ place, withKeys }) => findScript(place, withKeys),
+  read: parseFound,
+};
+
+/** Searches both places. Omits a place without files of Synod. Throws SshError, FailureError. */
+export async function findOnHost(
+  { port }: ClusterContext,
+  host: StoredHost,
+  { withKeys, signal }: { withKeys: boolean; signal: AbortSignal },
+) {
+  const { hostId } = host;
+  const facts = host.facts ?? (await port.gather(hostId, signal)).facts;
+  const found: FoundOnHost[] = [];
+  const look = async (place: HostPlace) => {
+    const login = loginFor({ place: place.name }, host);
+    const one = { host, place: place.name, ...(await port.read(findClusters, { place, withKeys }, { login, signal })) };
+    if (one.records.size > 0 || one.nodes.length > 0) found.push(one);
+  };
+  await look(hostPlace('home', facts.home));
+  const system = hostPlace('system');
+  if (await port.read(hasFolder, system.nodesDir, { login: { hostId, asRoot: false }, signal })) await look(system);
+  return found;
+}
+
+function findScript(place: HostPlace, withKeys: boolean): string {
+  const folder = place.clusterRecord('c').replace(/\/[^/]*$/, '');
+  const links = place.node('n-example').versionLinks.dir.replace(/n-example$/, '');
+  const files = [...certificateFiles, ...(withKeys ? keyFiles : [])];
+  return `synod_main() {
+LC_ALL=C; export LC_ALL
+exec 9<${place.name === 'home' ? '"$HOME"' : '/'}
+! command -v flock >/dev/null 2>&1 || flock -s -w 20 9
+text() { # key, name, path
+  [ -f "$3" ] && [ ! -L "$3" ] || return 0
+  printf '%s\\t%s\\t' "$1" "$2"; head -c 1048576 "$3" | base64 -w 0; echo
+}
+for file in ${shellQuote(folder)}/c-????????.json; do name=\${file##*/}; text record "\${name%.json}" "$file"; done
+for dir in ${shellQuote(place.nodesDir)}/n-????????; do
+  [ -d "$dir" ] || continue
+  node=\${dir##*/}
+  printf 'node\\t%s\\n' "$node"
+  text config "$node" "$dir/config.json"
+  text launch "$node" "$dir/launch.json"
+  ${withKeys ? `text duties "$node" "$dir/${nodeLayout.duties}"` : ''}
+  for link in runtime release; do
+    [ ! -L ${shellQuote(links)}"$node/$link" ] || printf '%s\\t%s\\t%s\\n' "$link" "$node" "$(readlink ${shellQuote(links)}"$node/$link")"
+  done
+  for name in ${files.join(' ')}; do text "tls/$name" "$node" "$dir/tls/$name"; done
+done
+printf 'end\\n'
+}
+synod_main
+`;
+}
+
+function parseFound(stdout: string): Pick<FoundOnHost, 'records' | 'nodes'> {
+  const lines = stdout.split('\n').map((line) => line.split('\t'));
+  if (!lines.some(([key]) => key === 'end')) throw new RangeError('the output of the host is incomplete');
+  const of = (key: string) => lines.filter((fields) => fields[0] === key);
+  const texts = (key: string) => new Map(of(key).map(([, name = '', value = '']) => [name, decoded(value)]));
+  const launches = texts('launch');
+  const configs = texts('config');
+  const links = (key: string) => new Map(of(key).map(([, node = '', target = '']) => [node, nameOf(target)]));
+  const [runtimes, releases] = [links('runtime'), links('release')];
+  const nodes = of('node').map(([, nodeId = '']): FoundNode => {
+    const launch = launchedFrom(launches.get(nodeId));
+    return {
+      nodeId,
+      config: configOf(configs.get(nodeId)),
+      duties: dutiesIn(texts('duties').get(nodeId) ?? ''),
+      tls: new Map(
+        [...certificateFiles, ...keyFiles].flatMap((name) => {
+          const text = texts(`tls/${name}`).get(nodeId);
+          return text === undefined ? [] : [[name, text]];
+        }),
+      ),
+      runtimeVersion: runtimes.get(nodeId) ?? launch.runtime,
+      releaseVersion: releases.get(nodeId) ?? launch.release,
+    };
+  });
+  return { records: texts('record'), nodes };
+}
+
+function decoded(base64: string): string {
+  return Buffer.from(base64, 'base64').toString('utf8');
+}
+
+function configOf(text: string | undefined): FoundNode['config'] {
+  try {
+    return nodeConfigSchema.parse(JSON.parse(text ?? ''));
+  } catch {
+    return null;
+  }
+}
+
+/** The versions are the names of the folders that contain the two files. */
+function launchedFrom(text: string | undefined): { runtime: string | null; release: string | null } {
+  const folderOf = (name: string) => new RegExp(`"${name}": "[^"]*/([^"/]+)/[^"/]+"`).exec(text ?? '')?.[1] ?? null;
+  return { runtime: folderOf('runtime'), release: folderOf('release') };
+}
+
+function nameOf(path: string): string {
+  return path.slice(path.lastIndexOf('/') + 1);
+}

@@ -1,0 +1,84 @@
+/** Implements the calls that pass clusters and keys to other consoles. */
+import { mkdir } from 'node:fs/promises';
+import type { Adoption, AdoptionRequest } from '../../../contract/adoption.ts';
+import { noAuthorityKey } from '../../state/certificates/cluster-keys.ts';
+import { fingerprintOf } from '../../state/certificates/validity.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import type { ApplyContext, ClusterContext } from '../install/host/context.ts';
+import { adopt } from './adoption.ts';
+import { openAuthority, sealAuthority } from './sealed-keys.ts';
+
+export function adoptCluster(parts: ApplyContext, request: AdoptionRequest & { digest: string }): Promise<Adoption> {
+  return parts.audit.act(
+    { kind: 'clusterAdopt', title: 'Take over a cluster from its hosts' },
+    () => adopt(parts, request),
+    ({ name, sequence, authority }) => `${name}, record ${sequence}, CA ${authority}`,
+  );
+}
+
+export function exportKeys(parts: ClusterContext, request: { clusterId: string; passphrase: string }) {
+  const { name: cluster } = parts.store.cluster(request.clusterId);
+  return parts.audit.act(
+    { kind: 'keysExport', title: `Export the key of ${cluster}'s CA`, cluster },
+    () => sealKeys(parts, request),
+    ({ authority }) => `CA ${authority}`,
+  );
+}
+
+export function importKeys(parts: ClusterContext, request: { sealed: string; passphrase: string }) {
+  return parts.audit.act(
+    { kind: 'keysImport', title: "Import the key of a cluster's CA" },
+    () => keepSealedKeys(parts, request),
+    ({ name, authority }) => `${name}, CA ${authority}`,
+  );
+}
+
+/** Throws FailureError `notFound`, `noAuthorityKey`. */
+async function sealKeys(
+  { store, keysOf }: ClusterContext,
+  { clusterId, passphrase }: { clusterId: string; passphrase: string },
+) {
+  const cluster = store.cluster(clusterId);
+  const { pair } = await keysOf(clusterId).authorityHere();
+  if (pair === null) throw noAuthorityKey(cluster.name);
+  const issuer = await keysOf(clusterId).issuer();
+  const sealed = await sealAuthority({ clusterId, name: cluster.name, pair, issuer }, passphrase);
+  return { sealed, authority: fingerprintOf(pair.certificate) };
+}
+
+/** An export of a key that has been replaced since does not count. Throws FailureError `notFound`. */
+export async function noteKeysSaved(
+  parts: ClusterContext,
+  { clusterId, authority }: { clusterId: string; authority: string },
+): Promise<void> {
+  const keys = parts.keysOf(parts.store.cluster(clusterId).clusterId);
+  const { pair } = await keys.authorityHere();
+  if (pair !== null && fingerprintOf(pair.certificate) === authority) await keys.noteCopied(pair);
+}
+
+/** Throws FailureError `badKeyFile`, `wrongPassphrase`, `otherAuthority`. */
+async function keepSealedKeys(
+  { keysOf }: ClusterContext,
+  { sealed, passphrase }: { sealed: string; passphrase: string },
+) {
+  const { clusterId, name, pair, issuer } = await openAuthority(sealed, passphrase);
+  const keys = keysOf(clusterId);
+  const here = await keys.authorityHere();
+  const authority = fingerprintOf(pair.certificate);
+  // A key that is here may be the only copy, so it gives way only to that of its successor.
+  const kept = here.isSuperseded && pair.certificate === here.certificates.at(-1) ? null : here.pair;
+  const before = (kept === null ? here.certificates : [kept.certificate]).map(fingerprintOf);
+  if (before.length > 0 && !before.includes(authority))
+    throw new FailureError({
+      kind: 'otherAuthority',
+      message: `This file has the CA ${authority} of ${name}, and this console knows ${before.join(', ')} as that of ${clusterId}. Nothing was changed.`,
+      nextStep: `Find out which one is right. If the CA was replaced, first take the cluster over from its hosts with the fingerprint ${authority}.`,
+      remedies: [{ kind: 'adoptCluster', authority }],
+    });
+  await mkdir(keys.dir, { recursive: true, mode: 0o700 });
+  if (kept === null) await keys.keepKey(pair);
+  if (issuer) await keys.issuers.import(issuer, { isFirst: here.certificates.length === 0 });
+  await keys.noteCopied(pair);
+  await keys.ensure();
+  return { clusterId, name, authority };
+}

@@ -1,0 +1,70 @@
+import { randomUUID } from 'node:crypto';
+import { implement } from '@orpc/server';
+import { SEND_WITHIN_MS } from '../../../../cluster-node/contract/alerts.ts';
+import type { Duties } from '../../../../cluster-node/contract/duties.ts';
+import { type AlertTested, alertCalls } from '../../../contract/alerts.ts';
+import { ignoresPartOf } from '../../monitoring/status/alerts.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import type { ProvisioningParts } from '../install/cluster/rollout.ts';
+import { beginChange } from '../runner/runner.ts';
+import { alertSettings, receiverNamed } from './changes.ts';
+import { alertRules } from './rules.ts';
+
+const os = implement(alertCalls);
+/** A node waits longer for a mail server than a person does. */
+const TEST_WITHIN_MS = 120_000;
+
+export function alertHandlers(parts: ProvisioningParts) {
+  const { store, audit, nodes } = parts;
+  return os.router({
+    rules: os.rules.handler(alertRules),
+    change: os.change.handler(({ input: { why, ...order } }) => beginChange(parts, alertSettings, { order, why })),
+    test: os.test.handler(async ({ input: { clusterId, receiver } }) => {
+      const { name: cluster, duties } = store.cluster(clusterId);
+      const all = duties?.alerts?.receivers ?? [];
+      const names = (receiver === null ? all : [receiverNamed(all, receiver, cluster)]).map(({ name }) => name);
+      if (names.length === 0)
+        throw new FailureError({
+          kind: 'notFound',
+          message: `${cluster} has no receivers.`,
+          nextStep: 'Add one first.',
+        });
+      const test = async () => {
+        const { members } = nodes.status(clusterId);
+        return (
+          await Promise.all(members.map((member) => testFrom(parts, member, { receiver, names, duties })))
+        ).flat();
+      };
+      const say = (results: AlertTested[]) =>
+        `${results.filter(({ failure }) => failure === null).length} of ${results.length} messages were taken`;
+      return {
+        results: await audit.act({ kind: 'alertsTest', title: `Test the alerts of ${cluster}`, cluster }, test, say),
+      };
+    }),
+  });
+}
+
+async function testFrom(
+  { agents }: Pick<ProvisioningParts, 'agents'>,
+  { hostId, nodeId, name: node, sample }: MemberStatus,
+  { receiver, names, duties }: { receiver: string | null; names: readonly string[]; duties: Duties | undefined },
+): Promise<AlertTested[]> {
+  const failing = (failure: string) => names.map((name) => ({ node, receiver: name, failure }));
+  if ((sample !== null && sample.dutiesRevision === undefined) || (duties && ignoresPartOf(duties, { sample })))
+    return failing('the node runs an earlier release; apply the plan');
+  try {
+    const params = { nodeId, receiver, timeoutMs: SEND_WITHIN_MS, testId: randomUUID() } as const;
+    let { results } = await agents.call(hostId, 'testAlerts', params);
+    for (let waitedMs = SEND_WITHIN_MS; waitedMs < TEST_WITHIN_MS; waitedMs += SEND_WITHIN_MS) {
+      if (!results.some(({ cause }) => cause === 'waiting')) break;
+      ({ results } = await agents.call(hostId, 'testAlerts', params));
+    }
+    return failing('the node does not have this receiver; apply the plan').map((missing) => ({
+      ...missing,
+      ...results.find((one) => one.receiver === missing.receiver),
+    }));
+  } catch (error) {
+    return failing(failureOf(error).message);
+  }
+}

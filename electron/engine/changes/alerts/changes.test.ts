@@ -1,0 +1,38 @@
+import { expect, it } from 'vitest';
+import type { NewReceiver } from '../../../contract/alerts.ts';
+import { ignoresPartOf } from '../../monitoring/status/alerts.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import { receiverOf, wordsFor } from './changes.ts';
+import { withProxy } from './proxy.ts';
+
+const [ofAll, ofHost] = [{ untilUnixMs: 9 }, { untilUnixMs: 9, nodeId: 'n-1' }];
+const context = { cluster: 'orders', nowUnixMs: 5, members: [{ nodeId: 'n-1', hostId: 'h-1' }], hostName: () => 'db1' };
+
+it.for([
+  [null, [ofHost], 'There was no such silence. Still silenced: db1.'],
+  ['h-1', [ofAll, ofHost], 'The silence for alerts of orders about db1 has ended. Still silenced: the whole cluster.'],
+  [null, [ofAll, { ...ofHost, untilUnixMs: 1 }], 'The silence for alerts of orders has ended.'],
+] as const)('says what the end of a silence leaves (%#)', ([hostId, silences, says]) => {
+  expect(wordsFor({ kind: 'silence', forMs: null, hostId }, { ...context, silences }).outcome).toBe(says);
+});
+
+it("keeps the proxy's password only for the same proxy and user", () => {
+  const proxy = { url: 'http://proxy.test', user: 'ops', except: [] };
+  const present = withProxy({ duties: {}, secrets: {} }, { ...proxy, password: 'hush' });
+  expect(present.duties).toEqual({ proxy });
+  expect(withProxy(present, { ...proxy, except: ['a.test'] }).secrets).toEqual({ 'proxy/password': 'hush' });
+  expect(() => withProxy(present, { ...proxy, url: 'http://other.test' })).toThrow('does not have the password');
+  expect(withProxy(present, null)).toEqual({ duties: {}, secrets: {} });
+});
+
+it.for([
+  [{}, false],
+  [{ token: 'hush' }, true],
+  [{ format: 'discord' }, true],
+  [{ url: 'https://a.logic.azure.com' }, true],
+] as const)('an earlier release ignores a part of the webhook %j: %s', ([own, ignores]) => {
+  const given: NewReceiver = { kind: 'webhook', url: 'https://chat.test', ...own };
+  const duties = { alerts: { receivers: [receiverOf(given).receiver], silences: [] } };
+  const members = [{ sample: {} }, { sample: { knowsProxy: true } }] as MemberStatus[];
+  expect(members.map((member) => ignoresPartOf(duties, member))).toEqual([ignores, false]);
+});

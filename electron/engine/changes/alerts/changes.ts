@@ -1,0 +1,249 @@
+/** What each change does to a cluster's alerts, and how it is told. No text here holds a URL or a password. */
+import { X509Certificate } from 'node:crypto';
+import {
+  formatByAddress,
+  MOST_RECEIVERS,
+  type Receiver,
+  type Silence,
+  secretNameOf,
+  tokenNameOf,
+} from '../../../../cluster-node/contract/alert-settings.ts';
+import type { Secrets } from '../../../../cluster-node/contract/duties.ts';
+import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
+import { formatLabels } from '../../../contract/alert-view.ts';
+import { type AlertChange, mailServerIn, type NewReceiver } from '../../../contract/alerts.ts';
+import { describeProxy } from '../../../contract/proxy.ts';
+import { ignoresPartOf } from '../../monitoring/status/alerts.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import { certificatesIn } from '../../state/certificates/certificates.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { type DutiesFacts, observeDuties, planDuties, type WantedDuties } from '../install/cluster/duties.ts';
+import type { ProvisioningParts } from '../install/cluster/rollout.ts';
+import type { Change } from '../runner/change.ts';
+import { proxySettingsOf, withProxy } from './proxy.ts';
+
+interface ChangeContext {
+  readonly cluster: string;
+  readonly nowUnixMs: number;
+  readonly members: readonly { readonly nodeId: string; readonly hostId: string }[];
+  /** Before the change. */
+  readonly silences: readonly Silence[];
+  readonly hostName: (hostId: string) => string;
+}
+
+interface Order {
+  readonly clusterId: string;
+  readonly changes: readonly AlertChange[];
+}
+
+interface Facts extends DutiesFacts {
+  readonly nowUnixMs: number;
+  readonly members: readonly Pick<MemberStatus, 'name' | 'sample'>[];
+  /** All hosts of the fleet, by id. */
+  readonly hostNames: ReadonlyMap<string, string>;
+}
+
+/** Planning it throws the errors of `changed` and `observeDuties`. */
+export const alertSettings: Change<Order, Facts, ProvisioningParts> = {
+  name: 'alertSettings',
+  observe: async (parts, { clusterId }) => ({
+    ...(await observeDuties(parts, clusterId)),
+    nowUnixMs: parts.clock(),
+    members: parts.nodes.status(clusterId).members,
+    hostNames: new Map(parts.store.listHosts().map(({ hostId, name }) => [hostId, name])),
+  }),
+  plan({ changes }, facts) {
+    const context: ChangeContext = {
+      cluster: facts.cluster.name,
+      nowUnixMs: facts.nowUnixMs,
+      members: facts.nodes.map(({ member }) => member),
+      silences: facts.present.duties.alerts?.silences ?? [],
+      hostName: (hostId) => facts.hostNames.get(hostId) ?? hostId,
+    };
+    const words = changes.map((change) => wordsFor(change, context));
+    return planDuties(facts, {
+      title: (words.length === 1 && words[0]?.title) || `Change the alerts of ${context.cluster}`,
+      edit: (present) => changes.reduce((duties, change) => changed(duties, change, context), present),
+      outcome({ duties }) {
+        const done = words.map(({ outcome }) => outcome).join(' ');
+        const earlier = listed(facts.members.filter((one) => ignoresPartOf(duties, one)).map(({ name }) => name));
+        return earlier === ''
+          ? done
+          : `${done} The release on ${earlier} ignores proxies, tokens and formats: apply the plan to upgrade it.`;
+      },
+    });
+  },
+};
+
+/** Throws FailureError `notFound`, `nameTaken`, `badInput`. */
+function changed({ duties, secrets }: WantedDuties, change: AlertChange, context: ChangeContext): WantedDuties {
+  const { cluster, nowUnixMs } = context;
+  const before = duties.alerts ?? { receivers: [], silences: [] };
+  const alerts = { ...before, silences: before.silences.filter(({ untilUnixMs }) => untilUnixMs > nowUnixMs) };
+  const withAlerts = (news: Partial<typeof alerts>) => ({ ...duties, alerts: { ...alerts, ...news } });
+  switch (change.kind) {
+    case 'add': {
+      const { receiver, secrets: own } = receiverOf(change.receiver);
+      refuseAnother(alerts.receivers, receiver, cluster);
+      return {
+        duties: withAlerts({ receivers: [...alerts.receivers, receiver] }),
+        secrets: { ...secrets, ...own },
+      };
+    }
+    case 'remove': {
+      const removed = receiverNamed(alerts.receivers, change.name, cluster);
+      const { [secretNameOf(removed)]: _secret, [tokenNameOf(removed)]: _token, ...others } = secrets;
+      return { duties: withAlerts({ receivers: alerts.receivers.filter((one) => one !== removed) }), secrets: others };
+    }
+    case 'silence': {
+      const nodeIds = change.hostId === null ? [undefined] : nodesOn(change.hostId, context);
+      const { forMs } = change;
+      const added = forMs === null ? [] : nodeIds.map((nodeId) => ({ nodeId, untilUnixMs: nowUnixMs + forMs }));
+      const others = alerts.silences.filter(({ nodeId }) => !nodeIds.includes(nodeId));
+      return { duties: withAlerts({ silences: [...others, ...added] }), secrets };
+    }
+    case 'proxy':
+      return withProxy({ duties, secrets }, change.proxy);
+    case 'configure': {
+      const { afterMs = alerts.afterMs, consoleUrl = alerts.consoleUrl } = change;
+      return { duties: withAlerts({ afterMs, consoleUrl: consoleUrl ?? undefined }), secrets };
+    }
+  }
+}
+
+export function wordsFor(change: AlertChange, context: ChangeContext): { title: string; outcome: string } {
+  const { cluster, hostName } = context;
+  switch (change.kind) {
+    case 'add': {
+      const { kind, name = kind } = change.receiver;
+      const does =
+        kind === 'heartbeat'
+          ? `call ${name} once a minute while clients are served`
+          : `send alerts to ${name}${sayFormat(change.receiver)}`;
+      return { title: `Add the receiver ${name} to ${cluster}`, outcome: `The nodes of ${cluster} ${does}.` };
+    }
+    case 'remove':
+      return { title: `Remove the receiver ${change.name} from ${cluster}`, outcome: `${change.name} is removed.` };
+    case 'silence': {
+      const which = `alerts of ${cluster}${change.hostId === null ? '' : ` about ${hostName(change.hostId)}`}`;
+      if (change.forMs === null)
+        return { title: `End the silence for ${which}`, outcome: sayEnd(which, change.hostId, context) };
+      const time = formatDuration(change.forMs);
+      return { title: `Silence ${which} for ${time}`, outcome: `New ${which} are held back for ${time}.` };
+    }
+    case 'proxy': {
+      const way = change.proxy ? `through ${describeProxy(proxySettingsOf(change.proxy))}` : 'directly';
+      return {
+        title: `${change.proxy ? 'Set' : 'Remove'} the proxy of ${cluster}`,
+        outcome: `The nodes of ${cluster} reach HTTP receivers and S3 ${way}.`,
+      };
+    }
+    case 'configure':
+      return { title: `Change the settings for alerts of ${cluster}`, outcome: 'The settings for alerts are changed.' };
+  }
+}
+
+function sayFormat(receiver: NewReceiver): string {
+  if (receiver.kind !== 'webhook') return '';
+  const { format = formatByAddress(new URL(receiver.url)) } = receiver;
+  return format === 'alertmanager' ? '' : `, in the format of ${formatLabels[format]}`;
+}
+
+/** The cluster's silence and those of hosts end separately. `hostId` null: the cluster's. */
+function sayEnd(
+  which: string,
+  hostId: string | null,
+  { silences, members, nowUnixMs, hostName }: ChangeContext,
+): string {
+  const silenced = silences
+    .filter(({ untilUnixMs }) => untilUnixMs > nowUnixMs)
+    .flatMap(({ nodeId }) =>
+      nodeId === undefined ? null : (members.find((one) => one.nodeId === nodeId)?.hostId ?? []),
+    );
+  const left = silenced
+    .filter((one) => one !== hostId)
+    .map((one) => (one === null ? 'the whole cluster' : hostName(one)));
+  const ended = silenced.includes(hostId) ? `The silence for ${which} has ended.` : 'There was no such silence.';
+  return left.length === 0 ? ended : `${ended} Still silenced: ${listed(left)}.`;
+}
+
+/** Throws FailureError `notFound`. */
+export function receiverNamed(receivers: readonly Receiver[], name: string, cluster: string): Receiver {
+  const found = receivers.find((one) => one.name === name);
+  if (found !== undefined) return found;
+  throw new FailureError({
+    kind: 'notFound',
+    message: `${cluster} has no receiver of that name.`,
+    nextStep:
+      receivers.length === 0
+        ? 'It has none at all.'
+        : `Name ${listed(
+            receivers.map((one) => one.name),
+            'or',
+          )}.`,
+  });
+}
+
+/** Parts the receiver from its secrets. Throws FailureError `badInput`. */
+export function receiverOf(given: NewReceiver): { receiver: Receiver; secrets: Secrets } {
+  const common = { name: given.name ?? given.kind, ...(given.ca !== undefined && { ca: authoritiesIn(given.ca) }) };
+  if (given.kind !== 'mail') {
+    const { kind, url, format, header } = given;
+    const token = header === undefined ? given.token?.replace(/^Bearer +/i, '') : given.token;
+    const carrier = header === undefined ? { bearer: true } : { header };
+    return {
+      receiver: { ...common, kind, origin: new URL(url).origin, ...(format && { format }), ...(token && carrier) },
+      secrets: { [secretNameOf(common)]: url, ...(token && { [tokenNameOf(common)]: token }) },
+    };
+  }
+  const { kind, to, from = to[0] ?? '', user, password } = given;
+  const server = mailServerIn(given.smtp);
+  if (server === null) throw new TypeError('the mail server was not parsed');
+  return {
+    receiver: { ...common, kind, to, from, ...server, ...(user !== undefined && { user }) },
+    secrets: password === undefined ? {} : { [secretNameOf(common)]: password },
+  };
+}
+
+/** Keeps only the certificates, because the file may also hold a key. */
+function authoritiesIn(text: string): string {
+  try {
+    const found = certificatesIn(text).map((one) => new X509Certificate(one).toString());
+    if (found.length > 0) return found.join('');
+  } catch {
+    // A damaged certificate is refused like a missing one.
+  }
+  throw new FailureError({
+    kind: 'badInput',
+    message: "The receiver's CA is no certificate in PEM form.",
+    nextStep: 'Give a file that begins with "-----BEGIN CERTIFICATE-----".',
+  });
+}
+
+function refuseAnother(receivers: readonly Receiver[], { name }: Receiver, cluster: string): void {
+  if (receivers.some((one) => one.name === name))
+    throw new FailureError({
+      kind: 'nameTaken',
+      message: `${cluster} already has a receiver named ${name}.`,
+      nextStep: 'Give this one another name, or remove that one first.',
+    });
+  if (receivers.length >= MOST_RECEIVERS)
+    throw new FailureError({
+      kind: 'badInput',
+      message: `${cluster} already has ${MOST_RECEIVERS} receivers, which is the most.`,
+      nextStep: 'Remove one first.',
+    });
+}
+
+function nodesOn(hostId: string, { cluster, members, hostName }: ChangeContext): (string | undefined)[] {
+  const nodeIds = members.filter((member) => member.hostId === hostId).map(({ nodeId }) => nodeId);
+  if (nodeIds.length > 0) return nodeIds;
+  throw new FailureError({
+    kind: 'notFound',
+    message: `${hostName(hostId)} carries no node of ${cluster}.`,
+    nextStep: `Name ${listed(
+      members.map((member) => hostName(member.hostId)),
+      'or',
+    )}.`,
+  });
+}

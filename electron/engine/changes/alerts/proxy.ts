@@ -1,0 +1,31 @@
+/** Sets the proxy in a cluster's duties. Pure. */
+import { PROXY_SECRET, type ProxySettings } from '../../../../cluster-node/contract/outbound.ts';
+import type { NewProxy } from '../../../contract/proxy.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import type { WantedDuties } from '../install/cluster/duties.ts';
+
+export function proxySettingsOf({ url, user, except }: NewProxy): ProxySettings {
+  return { url: new URL(url).origin, ...(user !== undefined && { user }), except };
+}
+
+/** A stored password is used for no other proxy and no other user. */
+export function keptPassword({ duties, secrets }: WantedDuties, { url, user }: ProxySettings): string | undefined {
+  return duties.proxy?.url === url && duties.proxy.user === user ? secrets[PROXY_SECRET] : undefined;
+}
+
+/** `given` null: no proxy. Throws FailureError `badInput`. */
+export function withProxy(present: WantedDuties, given: NewProxy | null): WantedDuties {
+  const { proxy: _proxy, ...duties } = present.duties;
+  const { [PROXY_SECRET]: _password, ...secrets } = present.secrets;
+  if (given === null) return { duties, secrets };
+  const proxy = proxySettingsOf(given);
+  if (proxy.user === undefined) return { duties: { ...duties, proxy }, secrets };
+  const password = given.password ?? keptPassword(present, proxy);
+  if (password !== undefined)
+    return { duties: { ...duties, proxy }, secrets: { ...secrets, [PROXY_SECRET]: password } };
+  throw new FailureError({
+    kind: 'badInput',
+    message: `The cluster does not have the password of ${proxy.user} at ${proxy.url}.`,
+    nextStep: 'Give the password too.',
+  });
+}

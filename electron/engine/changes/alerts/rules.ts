@@ -1,0 +1,34 @@
+import { isOutage } from '../../../../cluster-node/contract/conditions.ts';
+import { type ConditionName, conditionNames, conditions } from '../../../../cluster-node/judgement/judge.ts';
+import { nodeConditions } from '../../../../cluster-node/judgement/node-conditions.ts';
+import { incidentOf } from '../../../../cluster-node/judgement/trouble.ts';
+import type { AlertRule } from '../../../contract/alerts.ts';
+
+/** Only a console can find these. To its peers, a node that is down in any way is silent. */
+const OF_CONSOLE: ReadonlySet<ConditionName> = new Set([
+  'slowCommits',
+  'nodeDown',
+  'nodeFrozen',
+  'nodeStopped',
+  'nodeMissing',
+  'nodeStarting',
+  'nodeUnreported',
+]);
+
+export const isAlerted = (name: ConditionName) => conditions[name].incident !== undefined && !OF_CONSOLE.has(name);
+
+/** The rows of the judge's table that send an alert, outages first. */
+export function alertRules(): AlertRule[] {
+  const rules = conditionNames.filter(isAlerted).map((name): AlertRule => {
+    const { kind } = incidentOf(name);
+    const subject = kind === 'host' ? 'A host' : name in nodeConditions ? 'A node' : 'The cluster';
+    return {
+      kind,
+      severity: isOutage({ kind }) ? 'critical' : 'warning',
+      text: `${subject} ${conditions[name].says[0]}`,
+    };
+  });
+  return [...new Map(rules.map((rule) => [rule.text, rule])).values()].sort((a, b) =>
+    a.severity.localeCompare(b.severity),
+  );
+}

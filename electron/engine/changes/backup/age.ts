@@ -1,0 +1,84 @@
+/** Encrypts and decrypts backups with age. The library is loaded on first use. */
+import { createReadStream } from 'node:fs';
+import type { FileHandle } from 'node:fs/promises';
+import { pipeline } from 'node:stream/promises';
+import type { Encrypter } from 'age-encryption';
+import { FailureError } from '../../state/failures/failure.ts';
+import { into } from './backup-place.ts';
+import { bad } from './file-pieces.ts';
+
+export const AGE_MAGIC = Buffer.from('age-encryption.org/');
+
+/** Throws FailureError `badInput`, for example if a key's checksum is wrong. */
+export async function encrypterFor(recipients: readonly string[]): Promise<Encrypter> {
+  const encrypter = new (await import('age-encryption')).Encrypter();
+  for (const recipient of recipients) {
+    try {
+      encrypter.addRecipient(recipient);
+    } catch {
+      throw new FailureError({
+        kind: 'badInput',
+        message: `${recipient} is not a public key of age.`,
+        nextStep: 'Copy it again. `age-keygen -y FILE` prints it.',
+      });
+    }
+  }
+  return encrypter;
+}
+
+export interface Sink {
+  write(bytes: Uint8Array): Promise<void>;
+  end(): Promise<void>;
+}
+
+/** Appends to the file. Nothing in the clear reaches the disk. */
+export async function encryptingTo(file: FileHandle, recipients: readonly string[]): Promise<Sink> {
+  const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
+  const encrypted = await (await encrypterFor(recipients)).encrypt(readable);
+  let failure: Error | null = null;
+  const written = (async () => {
+    // It reads on after a failure, because `write` would otherwise wait forever.
+    for await (const piece of encrypted)
+      if (!failure) await file.writeFile(piece).catch((error: Error) => (failure = error));
+  })();
+  const writer = writable.getWriter();
+  const check = () => (failure === null ? undefined : Promise.reject(failure));
+  return {
+    write: (bytes) => writer.write(bytes).then(check),
+    end: () => Promise.all([writer.close(), written]).then(check),
+  };
+}
+
+export function needsIdentity(name: string): FailureError {
+  return new FailureError({
+    kind: 'identityNeeded',
+    message: `${name} is encrypted with age.`,
+    nextStep: 'Give the secret key that it was encrypted to, or decrypt it with `age -d` first. Nothing was changed.',
+  });
+}
+
+/** `identity`: the text of age's file of secret keys. Throws FailureError `identityNeeded`, `badBackup`, `fileNotWritten`. */
+export async function decrypt(
+  { path, name }: { path: string; name: string },
+  { identity, to }: { identity: string; to: string },
+): Promise<void> {
+  const decrypter = new (await import('age-encryption')).Decrypter();
+  const input = createReadStream(path);
+  const open = async () => {
+    for (const key of identity.match(/AGE-SECRET-KEY-[A-Z0-9-]+/g) ?? []) decrypter.addIdentity(key);
+    return decrypter.decrypt(ReadableStream.from<Uint8Array>(input));
+  };
+  try {
+    const plain = await open().catch(() => {
+      // The library's message may quote the key.
+      const message = `The given secret key does not open ${name}, or the beginning of that file is damaged.`;
+      throw new FailureError({ ...needsIdentity(name).failure, message });
+    });
+    await into(to, (file) => pipeline(plain, file)).catch((cause: Error) => {
+      if (cause instanceof FailureError) throw cause;
+      throw bad(name, `it is cut off or damaged, and cannot be decrypted: ${cause.message}`, cause);
+    });
+  } finally {
+    input.destroy();
+  }
+}

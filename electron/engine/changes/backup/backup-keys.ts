@@ -1,0 +1,79 @@
+/** Compares the keys of a backup with those of a cluster. Keeps a digest of each value, not the value. */
+import { hash } from 'node:crypto';
+import { closeSync, createReadStream, openSync, readSync } from 'node:fs';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { BoltReader } from '../../../../cluster-node/formats/bolt-reader.ts';
+import { readChanges, readState } from '../../../../cluster-node/formats/etcd-buckets.ts';
+import { SnapshotKeys } from '../../../../cluster-node/formats/snapshot-keys.ts';
+import type { BackupContent } from '../../../contract/backup.ts';
+import type { KeyChanges } from '../../../contract/restore.ts';
+import { MAGIC } from './backup-file.ts';
+
+/** The digest of each key's value. Keys are Latin-1 texts, which keep any bytes. */
+type KeyDigests = Map<string, string>;
+
+/** What a restore brings. */
+export interface Restored {
+  readonly keys: KeyDigests;
+  readonly isAuthEnabled: boolean;
+}
+
+/** What it meets. */
+export interface Present {
+  readonly changes: KeyChanges;
+  readonly isAuthEnabled: boolean;
+}
+
+const CHANGES_AT_ONCE = 4096;
+
+const textOf = (key: Uint8Array) => Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
+const digestOf = (value: Uint8Array) => hash('sha1', value, 'base64');
+
+/** `content`: what `readBackup` has found in the file. */
+export async function keysOfBackup(path: string, content: BackupContent): Promise<Restored> {
+  if ('format' in content && content.format === 'etcd') return keysOfDatabase(path, content.snapshotBytes);
+  const keys: KeyDigests = new Map();
+  const reader = new SnapshotKeys((key, value) => keys.set(textOf(key), digestOf(value)));
+  // The file has just been verified, and hashing costs more than all the rest.
+  const start = 'format' in content ? 0 : MAGIC.length;
+  const pieces = createReadStream(path, { start, end: start + content.snapshotBytes - 1, highWaterMark: 1 << 20 });
+  for await (const bytes of pieces as AsyncIterable<Buffer>) reader.add(bytes);
+  return { keys, isAuthEnabled: reader.isAuthEnabled };
+}
+
+async function keysOfDatabase(path: string, bytes: number): Promise<Restored> {
+  const keys: KeyDigests = new Map();
+  const file = openSync(path, 'r');
+  const read = (position: number, length: number) => {
+    const piece = Buffer.allocUnsafe(length);
+    return piece.subarray(0, readSync(file, piece, 0, length, position));
+  };
+  try {
+    let changes = 0;
+    const bolt = new BoltReader({ bytes, read });
+    for (const { pair } of readChanges(bolt)) {
+      if (pair.version === 0n) keys.delete(textOf(pair.key));
+      else keys.set(textOf(pair.key), digestOf(pair.value));
+      if (++changes % CHANGES_AT_ONCE === 0) await nextTurn();
+    }
+    return { keys, isAuthEnabled: readState(bolt).auth.isEnabled };
+  } finally {
+    closeSync(file);
+  }
+}
+
+/** What restoring `wanted` does to the keys in `snapshot`. Throws if the snapshot ends early. */
+export async function changesTo(
+  snapshot: AsyncIterable<{ readonly blob: Uint8Array }>,
+  { keys: wanted }: Restored,
+): Promise<Present> {
+  const changes = { changed: 0, removed: 0, unchanged: 0 };
+  const reader = new SnapshotKeys((key, value) => {
+    const digest = wanted.get(textOf(key));
+    changes[digest === undefined ? 'removed' : digest === digestOf(value) ? 'unchanged' : 'changed']++;
+  });
+  for await (const { blob } of snapshot) reader.add(blob);
+  if (!reader.isWhole) throw new Error('the snapshot ended before its last key');
+  const added = wanted.size - changes.changed - changes.unchanged;
+  return { changes: { added, ...changes }, isAuthEnabled: reader.isAuthEnabled };
+}

@@ -1,0 +1,136 @@
+/** Takes backups of running clusters, as operations. */
+import { stat } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { type BackupManifest, type ListedBackup, takenBackupSchema } from '../../../contract/backup.ts';
+import type { Operation } from '../../../contract/model.ts';
+import type { LiveContext } from '../../monitoring/live/context.ts';
+import { wayWithoutQuorum } from '../../monitoring/status/lost-quorum.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+import type { StepReport } from '../../state/operations/operations.ts';
+import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
+import { encrypterFor } from './age.ts';
+import { refuseTaken } from './backup-place.ts';
+import { leftoversIn, sayLeftovers } from './leftovers.ts';
+import { type BackupFile, takeBackup } from './take-backup.ts';
+
+const TAKEN = { kind: 'backup', schema: takenBackupSchema, limit: 100 };
+
+/** Saves an earlier generation from the hosts' disks. `generation` null: the newest. `node`: only what this one has. */
+export type FromDisks = (
+  request: BackupFile & { cluster: StoredCluster; generation: number | null; node: string | null },
+  at: { signal: AbortSignal; report: StepReport },
+) => Promise<Taken>;
+
+interface Taken {
+  readonly made: BackupManifest;
+  /** Sentences on what may be missing in it. */
+  readonly doubts: readonly string[];
+}
+
+export interface BackupParts extends LiveContext {
+  /** `clusters/` implements this. */
+  readonly fromDisks: FromDisks;
+}
+
+export interface BackupOrder {
+  readonly clusterId: string;
+  /** Absolute path. */
+  readonly path: string;
+  readonly force: boolean;
+  /** Id of a node: only what this node knows. null: everything that was acknowledged. */
+  readonly asKnownBy: string | null;
+  /** An earlier generation, in place of the present data. */
+  readonly generation?: number | undefined;
+  /** Public keys of age. Empty: the file is not encrypted. */
+  readonly recipients: readonly string[];
+  readonly why: string | null;
+}
+
+/**
+ * Starts a backup. It changes nothing on hosts, so it may run beside another operation. Throws FailureError
+ * `notFound`, `fileExists`.
+ */
+export async function beginBackup(parts: BackupParts, order: BackupOrder): Promise<Operation> {
+  const { clusterId, path, force, asKnownBy, generation, recipients, why } = order;
+  const { store, operations, audit } = parts;
+  const cluster = store.cluster(clusterId);
+  // Checked before any data is sent, and again before the file is moved to its path.
+  await refuseTaken(path, force);
+  const isEncrypted = recipients.length > 0;
+  if (isEncrypted) await encrypterFor(recipients);
+  const kind = 'clusterBackup';
+  const title = `Back up ${cluster.name}`;
+  // Has no cluster id, because that would block other operations on the cluster.
+  return operations.begin({ kind, title }, (run) => {
+    const about = { operationId: run.operationId, kind, title, cluster: cluster.name, why, plan: null };
+    return audit.of(about, async () => {
+      let outcome = '';
+      await run.step({ hostId: null, host: null, step: 'Back up' }, async (report) => {
+        const { made, doubts } = await take(parts, { ...order, cluster }, { signal: run.signal, report });
+        const unlisted = keepInList(parts, {
+          ...made,
+          path,
+          isKnownOnly: asKnownBy !== null,
+          ...(isEncrypted && { isEncrypted }),
+        });
+        const size = formatBytes(made.snapshotBytes);
+        const left = sayLeftovers(await leftoversIn(dirname(path)));
+        const doubt =
+          asKnownBy === null ? '' : ` It is what ${made.nodeName} alone knew: later changes may be missing.`;
+        outcome = `${generation === undefined ? '' : `Generation ${generation} of `}${cluster.name} up to revision ${made.revision} (slot ${made.slot}) is in ${path}${isEncrypted ? ', encrypted' : ''}: ${size}, SHA-256 of the snapshot ${made.snapshotSha256}.${doubt}${doubts.map((one) => ` ${one}`).join('')}${left}${unlisted}`;
+        return { state: 'succeeded', detail: `from ${made.nodeName}, ${size}` };
+      });
+      return outcome;
+    });
+  });
+}
+
+async function take(
+  parts: BackupParts,
+  order: BackupOrder & { readonly cluster: StoredCluster },
+  at: Parameters<FromDisks>[1],
+): Promise<Taken> {
+  const { store, ways, nodes, clock, fromDisks } = parts;
+  const { cluster, clusterId, asKnownBy, generation = null } = order;
+  const file = { ...order, nowUnixMs: clock() };
+  const node = asKnownBy === null ? null : store.getMember(asKnownBy);
+  if (generation !== null || node?.former) return fromDisks({ ...file, generation, node: node?.name ?? null }, at);
+  const members = inOrder(parts, clusterId).filter(({ nodeId }) => asKnownBy === null || nodeId === asKnownBy);
+  const request = {
+    ways: await ways.asConsole(cluster, members),
+    isKnownOnly: asKnownBy !== null,
+    lastResort: () => wayWithoutQuorum(nodes.status(clusterId)),
+  };
+  return { made: await takeBackup({ ...file, ...request }, at), doubts: [] };
+}
+
+/** Newest first. `clusterId` null: of all clusters, also of destroyed ones. */
+export function listTakenBackups(parts: BackupParts, clusterId: string | null): Promise<ListedBackup[]> {
+  const taken = parts.store.findDocuments(TAKEN, (one) => clusterId === null || one.clusterId === clusterId);
+  return Promise.all(
+    taken.map(async (one) => {
+      const file = await stat(one.path).catch(() => null);
+      const isThere = file?.isFile() === true;
+      return { ...one, isThere, ...(isThere && file.size <= one.snapshotBytes && { isCutOff: true }) };
+    }),
+  );
+}
+
+/** Returns a sentence if that fails. The backup itself may have filled the disk, but it is complete. */
+function keepInList(parts: BackupParts, taken: Omit<ListedBackup, 'isThere'>): string {
+  try {
+    parts.store.putDocument(TAKEN.kind, taken.path, takenBackupSchema.parse(taken));
+    return '';
+  } catch (error) {
+    return ` It is missing in the list of backups: ${failureOf(error).message}`;
+  }
+}
+
+/** Working followers come first, to spare the leader. */
+function inOrder(parts: BackupParts, clusterId: string): StoredMember[] {
+  const { working, leader } = parts.nodes.status(clusterId);
+  const rank = ({ memberSlot }: StoredMember) =>
+    (working.includes(memberSlot) ? 0 : 2) + (leader?.memberSlot === memberSlot ? 1 : 0);
+  return parts.store.listMembers(clusterId).toSorted((a, b) => rank(a) - rank(b));
+}

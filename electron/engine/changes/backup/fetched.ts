@@ -1,0 +1,165 @@
+/**
+ * Brings a scheduled backup to this computer, and decrypts backups. All other work is then done with a plain file. Those
+ * files are in the state folder for an hour, or until the engine ends.
+ */
+import { createHash, randomBytes } from 'node:crypto';
+import { createReadStream, rmSync } from 'node:fs';
+import { mkdir, mkdtemp, open, rm, stat } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { lackOf, type StoreLack } from '../../../../cluster-node/contract/backup-jobs.ts';
+import {
+  type BackupNote,
+  flawOf,
+  type NamedBackup,
+  readBackupName,
+} from '../../../../cluster-node/contract/backups.ts';
+import type { FetchRequest } from '../../../contract/backup.ts';
+import { isLocalPath } from '../../../contract/local-paths.ts';
+import { createPrivateFile } from '../../state/computer/private-files.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import { AGE_MAGIC, decrypt, needsIdentity } from './age.ts';
+import { readBackup } from './backup-file.ts';
+import { failsToWrite, putInPlace, refuseTaken } from './backup-place.ts';
+import { bad, bytesAt } from './file-pieces.ts';
+import type { BackupPlace } from './places.ts';
+import { listEach, placeAt, placesOf, reasonOf, type ScheduledParts } from './scheduled.ts';
+import { adviceFor } from './store-advice.ts';
+
+const KEPT_MS = 3_600_000;
+
+interface Copy {
+  readonly place: BackupPlace;
+  /** null: the place was not listed. */
+  readonly note: BackupNote | null;
+}
+
+export class Fetched {
+  readonly #parts: ScheduledParts;
+  readonly #folder: string;
+
+  constructor(parts: ScheduledParts, folder: string) {
+    this.#parts = parts;
+    this.#folder = folder;
+    this.clear();
+  }
+
+  clear(): void {
+    rmSync(this.#folder, { recursive: true, force: true });
+  }
+
+  /** Returns the path of a file in the clear. Throws FailureError `badBackup`, `identityNeeded`, and those of `placeAt`. */
+  async open({ from, login, identity }: FetchRequest): Promise<string> {
+    const name = basename(from);
+    const isHere = isLocalPath(from);
+    const isEncrypted = isHere ? await beginsAsAge(from) : named(from).isEncrypted;
+    if (isHere && !isEncrypted) return from;
+    if (isEncrypted && identity === undefined) throw needsIdentity(name);
+    await mkdir(this.#folder, { recursive: true, mode: 0o700 });
+    const folder = await mkdtemp(join(this.#folder, 'b'));
+    const discard = () => rm(folder, { recursive: true, force: true }).catch(() => undefined);
+    const to = join(folder, name.replace(/(?<=.)\.age$/, ''));
+    try {
+      const path = isHere ? from : join(folder, name);
+      if (!isHere) await this.#download({ from, login }, path);
+      if (isEncrypted) await decrypt({ path, name }, { identity: identity ?? '', to });
+      if (isEncrypted && !isHere) await rm(path);
+    } catch (error) {
+      await discard();
+      throw error;
+    }
+    setTimeout(() => void discard(), KEPT_MS).unref();
+    return to;
+  }
+
+  /** Saves a scheduled backup as it is, also an encrypted one. Throws FailureError `fileExists`, and like `open`. */
+  async save(request: FetchRequest, to: string): Promise<string> {
+    await refuseTaken(to, false);
+    const aside = `${to}.${randomBytes(4).toString('hex')}.part`;
+    const file = await createPrivateFile(aside).catch(failsToWrite(to));
+    try {
+      await this.#download(request, aside);
+      await file.sync().catch(failsToWrite(to));
+      await putInPlace(aside, to, false);
+      return to;
+    } finally {
+      await file.close();
+      await rm(aside, { force: true });
+    }
+  }
+
+  /** Tries each copy until one is whole. */
+  async #download(request: FetchRequest, path: string): Promise<void> {
+    const backup = named(request.from);
+    const { copies, reasons } = await this.#copiesOf(backup, request);
+    let lack: StoreLack | undefined;
+    for (const { place, note } of copies) {
+      try {
+        await place.read(backup.name, path);
+        if (note === null && !backup.isEncrypted) await readBackup(path);
+        const flaw = note && flawOf({ fileBytes: (await stat(path)).size, fileSha256: await digestOf(path) }, note);
+        if (flaw !== null) throw new Error(flaw);
+        return;
+      } catch (error) {
+        const { kind } = failureOf(error);
+        if (kind === 'fileNotWritten') throw error;
+        lack ??= lackOf(error);
+        reasons.push(`${place.location}: ${kind === 'badBackup' ? 'it is cut off or damaged' : reasonOf(error)}`);
+      }
+    }
+    const { failure } = bad(
+      backup.name,
+      reasons.length === 0 ? 'no copy of it was found' : `no copy could be read (${reasons.join('; ')})`,
+    );
+    throw new FailureError({ ...failure, ...adviceFor(lack, request.login ? undefined : backup.clusterName) });
+  }
+
+  async #copiesOf({ name, clusterId }: NamedBackup, { from, login }: FetchRequest) {
+    const parts = this.#parts;
+    const location = from.slice(0, Math.max(0, from.lastIndexOf(name) - 1));
+    const cluster = login === undefined ? parts.store.getCluster(clusterId) : null;
+    const known = cluster === null ? [] : await placesOf(parts, cluster);
+    const isGiven = (place: BackupPlace) => place.location === location;
+    if (location === '' && cluster === null)
+      throw new FailureError({
+        kind: 'notFound',
+        message: `This console does not know the cluster of ${name}.`,
+        nextStep: 'List the backups in the place where they are, and give the whole location of this one.',
+      });
+    const places = location === '' || known.some(isGiven) ? known : [placeAt(parts, location, login)];
+    const listings = await listEach(places, clusterId);
+    const copies = listings.flatMap(({ place, notes }): Copy[] => {
+      const note = notes.find((one) => one.name === name) ?? null;
+      return note === null && !isGiven(place) ? [] : [{ place, note }];
+    });
+    return {
+      copies: copies.sort((a, b) => Number(isGiven(b.place)) - Number(isGiven(a.place))),
+      reasons: listings.flatMap(({ place, reason }) =>
+        reason === null || isGiven(place) ? [] : `${place.location}: ${reason}`,
+      ),
+    };
+  }
+}
+
+function named(from: string): NamedBackup {
+  const backup = readBackupName(basename(from));
+  if (backup === null) throw bad(basename(from), 'no scheduled backup has such a name');
+  return backup;
+}
+
+async function digestOf(path: string): Promise<string> {
+  const hash = createHash('sha256');
+  await pipeline(createReadStream(path), hash);
+  return hash.digest('hex');
+}
+
+/** false for what cannot be read, which `readBackup` then explains. */
+async function beginsAsAge(path: string): Promise<boolean> {
+  try {
+    if (!(await stat(path)).isFile()) return false;
+    const file = await open(path, 'r');
+    return (await bytesAt(file, 0, AGE_MAGIC.length).finally(() => file.close())).equals(AGE_MAGIC);
+  } catch {
+    return false;
+  }
+}

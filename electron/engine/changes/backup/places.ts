@@ -1,0 +1,167 @@
+/** The places where scheduled backups are: folders on hosts or on this computer, and S3. Each can be listed and read. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import type { Writable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+import {
+  type BackupJob,
+  jobErrorOf,
+  jobLine,
+  type ReachedStore,
+  type UnreadNote,
+  unreadNotesIn,
+} from '../../../../cluster-node/contract/backup-jobs.ts';
+import type { BackupNote } from '../../../../cluster-node/contract/backups.ts';
+import { hostPlace, type PlaceName } from '../../../../cluster-node/contract/host-layout.ts';
+import type { ScheduledBackup } from '../../../contract/scheduled-backups.ts';
+import type { Login } from '../../hosts/port/transport.ts';
+import type { LiveContext } from '../../monitoring/live/context.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+import type { StoredCluster, StoredHost } from '../../state/store/records.ts';
+import { into } from './backup-place.ts';
+import {
+  backupJob,
+  FOLDER_HANGS,
+  LIST_LIMITS,
+  listBackups,
+  notesOf,
+  READ_LIMITS,
+  readBackupFile,
+} from './place-scripts.ts';
+
+type Copy = ScheduledBackup['copies'][number];
+
+/** `location` is that of the folder or prefix. Both calls reject with the reason. */
+export interface BackupPlace extends Copy {
+  /** null: of all clusters. */
+  list(clusterId: string | null): Promise<(BackupNote | UnreadNote)[]>;
+  read(name: string, toPath: string): Promise<void>;
+}
+
+/** Rejects with the first error if all fail, and at once with one that no other attempt can avoid. */
+export async function firstThatWorks<T>(attempts: readonly (() => Promise<T>)[]): Promise<T> {
+  const errors: unknown[] = [];
+  for (const attempt of attempts) {
+    try {
+      return await attempt();
+    } catch (error) {
+      const { kind, exitCode } = failureOf(error);
+      if (kind === 'fileNotWritten' || exitCode === FOLDER_HANGS) throw error;
+      errors.push(error);
+    }
+  }
+  throw errors[0];
+}
+
+async function logIn({ port }: LiveContext, { hostId }: StoredHost, asRoot: boolean): Promise<Login> {
+  await port.connect({ hostId, asRoot });
+  return { hostId, asRoot };
+}
+
+interface HostFolder {
+  readonly kind: 'host' | 'folder';
+  readonly host: StoredHost;
+  readonly path: string;
+  /** The place of the nodes that wrote there. null: unknown. */
+  readonly place: PlaceName | null;
+}
+
+/** It needs no program of Synod on the host. */
+export function folderOnHost(parts: LiveContext, { kind, host, path, place }: HostFolder): BackupPlace {
+  const isHomePlace = place === 'home';
+  const run = <T>(work: (login: Login, asNode: boolean) => Promise<T>) => {
+    const as = (who: 'login' | 'root' | 'node') => async () =>
+      work(await logIn(parts, host, who !== 'login'), who === 'node');
+    const mayBeSystem = place === null ? host.facts?.privilege !== 'none' : place === 'system';
+    return firstThatWorks([
+      ...(place === 'system' ? [] : [as('login')]),
+      ...(mayBeSystem ? [as('root'), as('node')] : []),
+    ]);
+  };
+  return {
+    kind,
+    host: host.name,
+    location: `${host.name}:${path}`,
+    list: (clusterId) =>
+      run((login, asNode) =>
+        parts.port.read(
+          listBackups,
+          { path, asNode, isHomePlace, clusterId, mayBeMissing: kind === 'host' },
+          { login },
+        ),
+      ),
+    read: (name, toPath) =>
+      run((login, asNode) =>
+        into(toPath, (stdoutTo) =>
+          parts.port.read(readBackupFile, { path: `${path}/${name}`, asNode, isHomePlace }, { login, stdoutTo }),
+        ),
+      ),
+  };
+}
+
+/** Resolves with what the job has printed, unless that goes to `to`. */
+type RunJob = (job: BackupJob, to?: Writable) => Promise<string>;
+
+/** S3, or a folder on this computer. The hosts of `through` are tried if this computer cannot read it. */
+export function storePlace(
+  parts: LiveContext,
+  store: ReachedStore,
+  through?: { readonly cluster: StoredCluster; readonly hosts: readonly StoredHost[] },
+): BackupPlace {
+  const ways = [
+    here(parts),
+    ...(store.kind === 's3' && store.proxy ? [withoutProxy(here(parts))] : []),
+    ...(through?.hosts ?? []).flatMap((host) => (through ? [onHost(parts, host, through.cluster)] : [])),
+  ];
+  const run = <T>(work: (way: RunJob) => Promise<T>) =>
+    firstThatWorks(
+      [...ways].map((way) => async () => {
+        const result = await work(way);
+        ways.sort((a, b) => Number(b === way) - Number(a === way));
+        return result;
+      }),
+    );
+  return {
+    kind: store.kind,
+    host: null,
+    location: store.kind === 's3' ? store.url : store.path,
+    list: (clusterId) =>
+      run(async (way) => {
+        const printed = await way({ kind: 'list', store, clusterId });
+        return [...notesOf(printed), ...unreadNotesIn(printed)];
+      }),
+    read: (name, toPath) => run((way) => into(toPath, (file) => way({ kind: 'read', store, name }, file))),
+  };
+}
+
+/** The cluster's proxy may serve only its hosts. */
+function withoutProxy(way: RunJob): RunJob {
+  return (job, to) =>
+    way('store' in job && job.store.kind === 's3' ? { ...job, store: { ...job.store, proxy: undefined } } : job, to);
+}
+
+/** The job ends itself if nothing moves, or when this process ends. */
+function here({ resources }: LiveContext): RunJob {
+  return async (job, to) => {
+    const child = spawn(resources.nodeExecutable, [resources.nodeBundlePath, 'backup'], { windowsHide: true });
+    child.stdin.on('error', () => undefined).end(jobLine(job));
+    const output = to === undefined ? text(child.stdout) : pipeline(child.stdout, to).then(() => '');
+    const [[code], printed, said] = await Promise.all([once(child, 'close'), output, text(child.stderr)]);
+    if (code === 0) return printed;
+    throw jobErrorOf(said.trim() || `synod-node backup ended with ${code}`, code);
+  };
+}
+
+function onHost(parts: LiveContext, host: StoredHost, cluster: StoredCluster): RunJob {
+  return async (job, stdoutTo) => {
+    const place = hostPlace(cluster.place, host.facts?.home ?? '');
+    const input = {
+      runtime: place.runtime(cluster.runtimeVersion),
+      release: place.release(cluster.releaseVersion),
+      job,
+    };
+    const limits = stdoutTo === undefined ? LIST_LIMITS : READ_LIMITS;
+    return parts.port.read(backupJob, input, { login: await logIn(parts, host, false), stdoutTo, limits });
+  };
+}

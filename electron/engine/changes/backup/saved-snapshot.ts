@@ -1,0 +1,82 @@
+/**
+ * Reads what `etcdctl snapshot save` wrote: a multiple of 512 bytes, then their SHA-256. The bytes are etcd's database, or, from a node of
+ * an earlier release, Synod's snapshot followed by zeros.
+ */
+import { createHash } from 'node:crypto';
+import { readSync } from 'node:fs';
+import type { FileHandle } from 'node:fs/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import {
+  snapshotLength,
+  snapshotRevisionIn,
+  snapshotSlotIn,
+} from '../../../../cluster-node/contract/snapshot-preamble.ts';
+import { beginsAsBolt, metaAt } from '../../../../cluster-node/formats/bolt-format.ts';
+import { BoltReader, type ReadableFile } from '../../../../cluster-node/formats/bolt-reader.ts';
+import { IMPORTED_SLOT, readChanges, readState } from '../../../../cluster-node/formats/etcd-buckets.ts';
+import type { SavedSnapshot } from '../../../contract/backup.ts';
+import { bad, bytesAt, eachPiece, type TakePiece } from './file-pieces.ts';
+
+const ALIGNED_BYTES = 512;
+const DIGEST_BYTES = 32;
+/** Covers the headers of Synod's snapshot. */
+const HEAD_BYTES = 2 << 20;
+const CHANGES_AT_ONCE = 4096;
+
+type Content = Omit<SavedSnapshot, 'snapshotSha256'>;
+
+export async function isSavedSnapshot(file: FileHandle): Promise<boolean> {
+  const head = await bytesAt(file, 0, metaAt.end);
+  return beginsAsBolt(head) || snapshotSlotIn(head) !== null;
+}
+
+/** `onSnapshot` gets the bytes that a node begins with. Throws FailureError `badBackup`. */
+export async function readSavedSnapshot(file: FileHandle, path: string, onSnapshot: TakePiece): Promise<SavedSnapshot> {
+  const bytes = (await file.stat()).size - DIGEST_BYTES;
+  if (bytes % ALIGNED_BYTES !== 0)
+    throw bad(
+      path,
+      'it does not end with a SHA-256: it is truncated, or was copied from a data folder instead of saved with `etcdctl snapshot save`',
+    );
+  const whole = createHash('sha256');
+  await eachPiece(file, { from: 0, to: bytes }, whole, () => Promise.resolve());
+  if (!whole.digest().equals(await bytesAt(file, bytes, DIGEST_BYTES)))
+    throw bad(path, 'its SHA-256 is not the one that was written: it is damaged');
+  const read = (position: number, length: number) => {
+    const piece = Buffer.allocUnsafe(length);
+    return piece.subarray(0, readSync(file.fd, piece, 0, length, position));
+  };
+  const content = await contentOf({ bytes, read }).catch((cause: Error) => {
+    throw bad(path, cause.message, cause);
+  });
+  const snapshot = createHash('sha256');
+  await eachPiece(file, { from: 0, to: content.snapshotBytes }, snapshot, onSnapshot);
+  return { ...content, snapshotSha256: snapshot.digest('hex') };
+}
+
+async function contentOf(file: ReadableFile): Promise<Content> {
+  const head = file.read(0, HEAD_BYTES);
+  if (beginsAsBolt(head)) return await databaseContent(file);
+  const [slot, revision] = [snapshotSlotIn(head), snapshotRevisionIn(head)];
+  if (slot === null || revision === null) throw new Error('its header is damaged');
+  return { format: 'synod', slot, revision, auth: null, snapshotBytes: snapshotLength(file.read) };
+}
+
+/** Reads every entry as the nodes will, so that a file that they cannot read is refused before any host is changed. */
+async function databaseContent(file: ReadableFile): Promise<Content> {
+  const bolt = new BoltReader(file);
+  const { compactedUpTo, auth } = readState(bolt);
+  let revision = Math.max(1, compactedUpTo);
+  let changes = 0;
+  for (const change of readChanges(bolt)) {
+    revision = Math.max(revision, change.revision);
+    if (++changes % CHANGES_AT_ONCE === 0) await nextTurn();
+  }
+  return {
+    format: 'etcd',
+    slot: IMPORTED_SLOT,
+    revision,
+    auth: { isEnabled: auth.isEnabled, users: auth.users.length, roles: auth.roles.length },
+    snapshotBytes: file.bytes,
+  };
+}

@@ -1,0 +1,175 @@
+/**
+ * Takes a backup from one node of a running cluster. It contains everything that was acknowledged before it began. Only
+ * the owner can read the file. It is written under a temporary name, and renamed after the node's digest was verified
+ * and everything is on disk. If the transfer fails, the temporary file is removed.
+ */
+import { randomBytes } from 'node:crypto';
+import { rm } from 'node:fs/promises';
+import { snapshotSizeIn, snapshotSlotIn } from '../../../../cluster-node/contract/snapshot-preamble.ts';
+import type { BackupManifest } from '../../../contract/backup.ts';
+import { AFTER_SILENCE, EtcdCallError } from '../../hosts/etcd/call-error.ts';
+import { EtcdClient } from '../../hosts/etcd/client.ts';
+import type { ClientWay } from '../../hosts/registry/client-ways.ts';
+import { createPrivateFile } from '../../state/computer/private-files.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import { type Advice, advice, asNextStep } from '../../state/failures/pure/advice.ts';
+import type { StepReport } from '../../state/operations/operations.ts';
+import { transferReport } from '../../state/operations/transfer.ts';
+import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
+import { encryptingTo } from './age.ts';
+import { BackupWriter } from './backup-file.ts';
+import { failsToWrite, putInPlace } from './backup-place.ts';
+
+export interface BackupRequest {
+  readonly cluster: Pick<StoredCluster, 'clusterId' | 'name' | 'releaseVersion'>;
+  /** In the order in which they are tried, until one gives a backup. */
+  readonly ways: readonly ClientWay[];
+  readonly path: string;
+  /** Replace an existing file. */
+  readonly force: boolean;
+  /** Only what the node knows, without asking a majority. */
+  readonly isKnownOnly?: boolean;
+  /** Public keys of age. */
+  readonly recipients?: readonly string[];
+  /** Called after a failure. Returns advice for a cluster that will never have a majority again, or null. */
+  readonly lastResort?: () => Advice | null;
+  readonly nowUnixMs: number;
+}
+
+/** The stream ends with the SHA-256 digest of everything before it. */
+const DIGEST_BYTES = 32;
+/** Matches names of unfinished backups: the backup's name and random hex digits. */
+export const ASIDE = /\.[0-9a-f]{8}\.part$/;
+const TIMEOUTS = { callMs: 10_000, connectMs: 5000, isPatient: true };
+
+/** Throws FailureError `fileExists`, `fileNotWritten`, `backupFailed`. */
+export async function takeBackup(
+  request: BackupRequest,
+  { signal, report }: { signal: AbortSignal; report: StepReport },
+): Promise<BackupManifest> {
+  const failures: string[] = [];
+  let isOnlySilence = true;
+  const reached = new Set<StoredMember>();
+  for (const way of request.ways) {
+    const { member } = way;
+    if (reached.has(member)) continue;
+    signal.throwIfAborted();
+    try {
+      return await takeFrom(way, request, { signal, report });
+    } catch (error) {
+      signal.throwIfAborted();
+      if (error instanceof FailureError) throw error;
+      if (!(error instanceof EtcdCallError && error.kind === 'notSent')) reached.add(member);
+      isOnlySilence &&= error instanceof EtcdCallError && error.isSilence;
+      failures.push(`${member.name}: ${failureOf(error).message}`);
+    }
+  }
+  const check = advice(
+    isOnlySilence
+      ? `${AFTER_SILENCE} Then run this again.`
+      : 'Check that a majority of the nodes works and that this computer reaches their client ports or their hosts. Then run this again.',
+    { kind: 'showStatus', cluster: request.cluster.name },
+  );
+  const lastResort = request.lastResort?.() ?? null;
+  throw new FailureError({
+    kind: 'backupFailed',
+    message: `No node of ${request.cluster.name} gave a whole snapshot: ${failures.join('; ')}. No file was written.`,
+    ...(lastResort === null ? asNextStep(check) : asNextStep(check, lastResort)),
+  });
+}
+
+async function takeFrom(
+  way: ClientWay,
+  request: BackupRequest,
+  at: { signal: AbortSignal; report: StepReport },
+): Promise<BackupManifest> {
+  const client = new EtcdClient(way, TIMEOUTS);
+  const stop = () => client.close();
+  at.signal.addEventListener('abort', stop);
+  try {
+    return await writeBackup(request, async (writer) => ({
+      ...(await receive(client, writer, { request, report: at.report })),
+      nodeName: way.member.name,
+    }));
+  } finally {
+    at.signal.removeEventListener('abort', stop);
+    client.close();
+  }
+}
+
+export type BackupFile = Pick<BackupRequest, 'cluster' | 'path' | 'force' | 'recipients' | 'nowUnixMs'>;
+
+/** `fill` adds the snapshot, and says what it is. The file appears whole or not at all. */
+export async function writeBackup(
+  { cluster, path, force, recipients = [], nowUnixMs }: BackupFile,
+  fill: (
+    writer: Pick<BackupWriter, 'add' | 'hashSoFar'>,
+  ) => Promise<Pick<BackupManifest, 'nodeName' | 'slot' | 'revision'>>,
+): Promise<BackupManifest> {
+  const aside = `${path}.${randomBytes(4).toString('hex')}.part`;
+  const file = await createPrivateFile(aside).catch(failsToWrite(path));
+  try {
+    const writer = new BackupWriter(file, recipients.length === 0 ? undefined : await encryptingTo(file, recipients));
+    const { nodeName, slot, revision } = await fill({
+      add: (bytes) => writer.add(bytes).catch(failsToWrite(path)),
+      hashSoFar: () => writer.hashSoFar(),
+    });
+    const manifest = await writer
+      .finish({
+        formatVersion: 1,
+        clusterId: cluster.clusterId,
+        clusterName: cluster.name,
+        nodeName,
+        nodeVersion: cluster.releaseVersion,
+        slot,
+        revision,
+        createdAtUnixMs: nowUnixMs,
+      })
+      .catch(failsToWrite(path));
+    await file.close().catch(failsToWrite(path));
+    await putInPlace(aside, path, force);
+    return manifest;
+  } finally {
+    await file.close().catch(() => undefined);
+    await rm(aside, { force: true });
+  }
+}
+
+/** The digest at the end of the stream verifies the snapshot, but is not part of it. */
+async function receive(
+  client: EtcdClient,
+  writer: Pick<BackupWriter, 'add' | 'hashSoFar'>,
+  { request, report }: { request: BackupRequest; report: StepReport },
+): Promise<Pick<BackupManifest, 'slot' | 'revision'>> {
+  const tell = transferReport(report);
+  let slot: number | null = null;
+  let aboutBytes: number | null = null;
+  const beginning: Uint8Array[] = [];
+  let revision = 0;
+  let received = 0;
+  let isWhole = false;
+  let proof = Buffer.alloc(0);
+  for await (const { header, blob, remainingBytes } of client.snapshot({ isKnownOnly: request.isKnownOnly ?? false })) {
+    if (isWhole) {
+      proof = Buffer.concat([proof, blob]);
+      continue;
+    }
+    slot ??= snapshotSlotIn(blob);
+    if (slot === null) throw new Error('its data does not begin like a snapshot');
+    // The size comes with the second piece.
+    if (beginning.length < 2) {
+      beginning.push(blob);
+      aboutBytes = snapshotSizeIn(Buffer.concat(beginning));
+    }
+    revision = Number(header?.revision ?? 0n);
+    await writer.add(blob);
+    received += blob.length;
+    tell({ sentBytes: received, totalBytes: aboutBytes, isAbout: true });
+    isWhole = remainingBytes > 0n;
+  }
+  if (slot === null || proof.length < DIGEST_BYTES) throw new Error(`the transfer was cut off after ${received} bytes`);
+  const digest = writer.hashSoFar().update(proof.subarray(0, -DIGEST_BYTES));
+  if (!digest.digest().equals(proof.subarray(-DIGEST_BYTES)))
+    throw new Error('the received data does not match the SHA-256 at its end');
+  return { slot, revision };
+}

@@ -1,0 +1,91 @@
+/** Asks a node to take a scheduled backup now, so that an operator sees whether the settings work. */
+import { locationOf } from '../../../../cluster-node/contract/backups.ts';
+import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import type { Operation } from '../../../contract/model.ts';
+import type { LiveContext } from '../../monitoring/live/context.ts';
+import { MOUNT_IT, sayOwnDisk } from '../../monitoring/status/backups-view.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { adviceFor } from './store-advice.ts';
+
+const ASK_AGAIN_MS = 3000;
+
+/** A follower, if one can. Throws FailureError `backupFailed`. */
+export function testerIn({ cluster, members, working, leader, quorumSize }: ClusterStatus): MemberStatus {
+  const { name, settings, duties } = cluster;
+  const leads = (memberSlot: number) => Number(memberSlot === leader?.memberSlot);
+  const able = members
+    .filter(({ memberSlot, sample }) => working.includes(memberSlot) && sample?.backups !== undefined)
+    .sort((a, b) => leads(a.memberSlot) - leads(b.memberSlot));
+  if (able.length === 0)
+    throw new FailureError({
+      kind: 'backupFailed',
+      message: `No working node of ${name} takes backups.`,
+      ...(settings?.backupEveryMs === undefined
+        ? {
+            nextStep: 'Set how often they are taken, and apply the plan.',
+            remedies: [{ kind: 'scheduleBackups', cluster: name }],
+          }
+        : {
+            nextStep: 'Apply the plan if it has changes. Otherwise see why the nodes do not work.',
+            remedies: [
+              { kind: 'showPlan', cluster: name },
+              { kind: 'showStatus', cluster: name },
+            ],
+          }),
+    });
+  // Nodes that this console does not hear may still be part of a quorum.
+  if (working.length + members.filter(({ alive }) => alive === null).length < quorumSize)
+    throw new FailureError({
+      kind: 'backupFailed',
+      message: `${name} has no quorum, and a backup needs one.`,
+      nextStep: 'Bring back the nodes that do not work.',
+      remedies: [{ kind: 'showStatus', cluster: name }],
+    });
+  // A node with earlier settings might not encrypt, or not send to the store.
+  const member = able.find(({ sample }) => (sample?.dutiesRevision ?? 0) >= (duties?.revision ?? 0));
+  if (member !== undefined) return member;
+  throw new FailureError({
+    kind: 'backupFailed',
+    message: `No working node of ${name} has the present settings for backups.`,
+    nextStep: 'Apply the plan, then test again.',
+    remedies: [{ kind: 'applyPlan', cluster: name }],
+  });
+}
+
+/** Throws FailureError `notFound`, `backupFailed`. */
+export function testBackup({ store, operations, nodes }: LiveContext, clusterId: string): Operation {
+  const { name, duties } = store.cluster(clusterId);
+  const { hostId, nodeId } = testerIn(nodes.status(clusterId));
+  const host = store.getHost(hostId)?.name ?? null;
+  // Has no cluster id, because that would block other operations on the cluster.
+  return operations.begin({ kind: 'clusterBackup', title: `Test the backups of ${name}` }, async (run) => {
+    let outcome = '';
+    await run.step({ hostId, host, step: 'Back up' }, async () => {
+      const params = { nodeId, testId: run.operationId, timeoutMs: ASK_AGAIN_MS };
+      for (;;) {
+        run.signal.throwIfAborted();
+        const answer = await nodes.agents.call(hostId, 'testBackup', params);
+        if (answer.state === 'running') continue;
+        if (answer.state === 'failed')
+          throw new FailureError({
+            kind: 'backupFailed',
+            host,
+            message: answer.reason,
+            nextStep: 'Remove the cause or correct the settings of the backups, then test again.',
+            ...adviceFor(answer.lack, name),
+          });
+        const { note } = answer;
+        const where = duties?.backups?.store;
+        const sent = where === undefined ? '' : `, sent to ${locationOf(where)}`;
+        outcome = `${note.name} was taken by ${note.nodeName} up to revision ${note.revision}${sent} and read back: ${formatBytes(note.snapshotBytes)}.`;
+        if (answer.isOnOwnDisk && where?.kind === 'folder')
+          outcome += ` Warning: ${sayOwnDisk(where.path, host ?? note.nodeName)} ${MOUNT_IT}`;
+        if (answer.warning !== undefined) outcome += ` Warning: ${answer.warning}`;
+        return { state: 'succeeded', detail: `from ${note.nodeName}` };
+      }
+    });
+    return outcome;
+  });
+}

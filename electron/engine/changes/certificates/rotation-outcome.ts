@@ -1,0 +1,199 @@
+/** Ends a replacement of certificates: connects as a client, then says what was done and what is left to do. */
+import { readFile } from 'node:fs/promises';
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../contract/certificates.ts';
+import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
+import { EtcdClient } from '../../hosts/etcd/client.ts';
+import type { EtcdEndpoint } from '../../hosts/etcd/open-session.ts';
+import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
+import type { ConsoleTls } from '../../state/certificates/cluster-keys.ts';
+import { endOfChain } from '../../state/certificates/issuer.ts';
+import type { KeysCondition } from '../../state/certificates/next-round.ts';
+import { endOf, fingerprintOf, isDue } from '../../state/certificates/validity.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+import {
+  type Advice,
+  advice,
+  asNextStep,
+  joined,
+  remediesOf,
+  seeLog,
+  textOf,
+} from '../../state/failures/pure/advice.ts';
+import type { StepResult } from '../../state/operations/operations.ts';
+import { allHosts } from '../install/cluster/all-hosts.ts';
+import { type NodeOnHost, reachedOf, sayLeftOut } from '../install/cluster/node-files.ts';
+import { sayIssuer } from '../install/cluster/planned-cas.ts';
+import { type ClusterStep, type ClusterWork, WHOLE } from '../install/cluster/rollout.ts';
+import { isMajority } from '../install/cluster/some-hosts.ts';
+import { stepName } from '../install/host/host-apply.ts';
+import { memberOf } from '../runner/follow.ts';
+import { followWork } from '../runner/work-watch.ts';
+import type { Progress } from './rotation-round.ts';
+
+interface Done extends ClusterWork, Progress {
+  readonly before: KeysCondition;
+}
+
+/** A sample that was taken during a start that failed still says "running", so it does not decide alone. */
+function runningNodes({ parts, cluster }: ClusterWork, { hosts }: Progress): NodeOnHost[] {
+  const status = parts.nodes.status(cluster.clusterId);
+  return reachedOf(hosts).filter(
+    (one) => !hosts.down.has(one) && memberOf(status, one.member.nodeId).service?.state === 'running',
+  );
+}
+
+/** Fails with `notServing`. */
+export const connectAsClient = (progress: Progress): ClusterStep => ({
+  title: 'Connect as a client',
+  risk: 'none',
+  says: 'connect to each running node as a client',
+  async run(work) {
+    const files = work.parts.keysOf(work.cluster.clusterId).access();
+    const [ca = '', cert = '', key = ''] = await Promise.all(
+      [files.ca, files.cert, files.key].map((path) => readFile(path, 'utf8')),
+    );
+    await allHosts(runningNodes(work, progress), async (one) => {
+      await work.run.step(stepName(one.host, 'Connect as a client'), () => connect(work, one, { ca, cert, key }));
+    });
+  },
+});
+
+/** The certificates are in place either way, so a missing quorum is reported and is no failure. */
+export const awaitQuorum = (progress: Progress): ClusterStep => ({
+  title: 'Wait for a quorum',
+  risk: 'none',
+  async run(work) {
+    const { state } = await work.run.step({ ...WHOLE, step: 'Quorum' }, () => seeQuorum(work, progress));
+    progress.hasQuorum = state === 'succeeded';
+  },
+});
+
+export async function sayRotation(done: Done): Promise<string> {
+  const { cluster, run, hasQuorum } = done;
+  const noQuorum = advice(`${cluster.name} is not seen to have a quorum.`, {
+    kind: 'showStatus',
+    cluster: cluster.name,
+  });
+  const said = joined([
+    ...(await sayEnding(done)),
+    ...(await sayIntermediate(done)),
+    ...sayHosts(done),
+    ...(hasQuorum ? [] : [noQuorum]),
+  ]);
+  run.recommend(remediesOf([said]).remedies);
+  return textOf(said);
+}
+
+/** Needs no quorum and no right to write: any answer shows that both sides accept each other's certificates. */
+async function connect(
+  { parts, cluster }: ClusterWork,
+  { member, host }: NodeOnHost,
+  tls: ConsoleTls,
+): Promise<StepResult> {
+  const way = parts.ways.toPort(cluster, member, tls);
+  const reason = await whyNotConnected(way);
+  const where = way.routeTaken() === 'tunnel' ? ', from its host but not from this computer' : '';
+  if (reason === null) return { state: 'succeeded', detail: `${way.endpoint}${where}` };
+  throw new FailureError({
+    kind: 'notServing',
+    host: host.name,
+    message: `The certificates were replaced, but a client cannot connect to ${member.name} with them: ${reason}.`,
+    ...asNextStep(seeLog({ cluster: cluster.name, node: member.name }), {
+      text: "The cluster's health says what else keeps clients out.",
+      remedies: [{ kind: 'showStatus', cluster: cluster.name }],
+    }),
+  });
+}
+
+async function whyNotConnected(way: EtcdEndpoint): Promise<string | null> {
+  const client = new EtcdClient(way);
+  try {
+    await client.status();
+    return null;
+  } catch (error) {
+    return error instanceof EtcdCallError && error.kind !== 'notSent' ? null : failureOf(error).message;
+  } finally {
+    client.close();
+  }
+}
+
+async function seeQuorum(work: ClusterWork, progress: Progress): Promise<StepResult> {
+  const { parts, cluster, run } = work;
+  const { hosts } = progress;
+  const running = runningNodes(work, progress).length;
+  const isExpected = isMajority(running, hosts.all.length);
+  const timeoutMs = isExpected ? limitMs.start : limitMs.nextSample;
+  const wait = { clusterId: cluster.clusterId, timeoutMs, signal: run.signal };
+  // The last samples of hosts that have just failed still show a quorum.
+  const sinceUnixMs = isExpected ? 0 : parts.nodes.clock();
+  const heardOf = ({ members }: ClusterStatus) =>
+    members.filter(({ observation }) => (observation?.observedAtUnixMs ?? 0) > sinceUnixMs).length;
+  const status = await followWork(parts.nodes, wait, (now) =>
+    isServing(now) && heardOf(now) >= now.quorumSize ? now : null,
+  );
+  if (status === null) return { state: 'skipped', detail: `none is seen; ${running} of ${hosts.all.length} nodes run` };
+  return { state: 'succeeded', detail: `${status.working.length} of ${status.voters.length} voters work` };
+}
+
+const dateOf = (certificate: string) => new Date(endOf(certificate)).toISOString().slice(0, 10);
+
+async function sayEnding(done: Done): Promise<Advice[]> {
+  const { parts, ending, before, renewed } = done;
+  const { name: cluster, clusterId } = done.cluster;
+  const keys = parts.keysOf(clusterId);
+  const { ca, cert, key } = keys.access();
+  const files = `${ca}, ${cert}, ${key}${renewed.size > 1 ? ", and the users' certificates beside them" : ''}`;
+  const pair = await keys.clientsAuthority();
+  const authority = pair.certificate;
+  const finish = { kind: 'finishAuthority', cluster } as const;
+  const onlyCopy = advice('This computer has the only copy of the new key: export it.', { kind: 'saveKeys', cluster });
+  // During a pause, an export still has the old key.
+  const exportIt = ending === 'paused' || keys.isCopied(pair) ? [] : [onlyCopy];
+  const named = `a new CA, ${fingerprintOf(authority)}`;
+  if (ending === 'paused' || ending === 'keptFormer')
+    return [
+      advice(
+        `The nodes of ${cluster} trust ${named}, beside the old one, so clients work with old and with new files. Give clients their new files now (${files}), then finish the replacement. After that, the old files are refused.`,
+        finish,
+      ),
+      ...exportIt,
+    ];
+  if (ending === 'replaced' || !before.hasKey) {
+    const why = before.hasKey && before.validAuthority === null ? 'Its CA was no longer valid. ' : '';
+    const old = ending === 'replaced' ? '; those of the old one are refused' : '';
+    const text = `${why}${cluster} runs on certificates of ${named}${old}. Clients need the files that are here now: ${files}.`;
+    return [text, ...exportIt];
+  }
+  const ends = `Its CA expires on ${dateOf(authority)}, and all certificates with it. Replace it before then.`;
+  return [
+    `${cluster} runs on new certificates.`,
+    renewed.size === 0
+      ? `The clients' files stay as they are; their certificate is valid until ${dateOf(await readFile(cert, 'utf8'))}.`
+      : `Clients with copies need these new certificates, each with the key beside it: ${[...renewed].join(', ')}.`,
+    ...(isDue(authority, parts.clock()) ? [advice(ends, { kind: 'replaceAuthority', cluster })] : []),
+  ];
+}
+
+async function sayIntermediate({ parts, cluster }: Done): Promise<Advice[]> {
+  const issuer = await parts.keysOf(cluster.clusterId).issuers.last();
+  if (issuer === null) return [];
+  const kept = ' Its key is not on this console, so the nodes keep what it has signed.';
+  const text = `${sayIssuer(issuer, parts.clock())}${issuer.key === null ? kept : ''}`;
+  const isFine = issuer.key !== null && endOfChain(issuer) - parts.clock() >= RENEW_CERTIFICATES_BEFORE_MS;
+  return [isFine ? text : advice(text, { kind: 'importCa' }, { kind: 'useCa', cluster: cluster.name })];
+}
+
+function sayHosts({ cluster, hosts, ending }: Done): Advice[] {
+  const restarted = listed([...hosts.restarted].map(({ member }) => member.name));
+  const left = sayLeftOut(hosts);
+  const again = advice('Run this again once that is mended.', {
+    kind: ending === 'paused' ? 'replaceAuthority' : 'rotateCertificates',
+    cluster: cluster.name,
+  });
+  return [
+    ...(restarted === '' ? [] : [`Restarted, because of an earlier release: ${restarted}.`]),
+    ...(left.length === 0 ? [] : [...left, again]),
+  ];
+}

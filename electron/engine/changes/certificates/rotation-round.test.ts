@@ -1,0 +1,108 @@
+import { expect, it } from 'vitest';
+import type { Rotation } from '../../state/certificates/key-rotation.ts';
+import type { KeysCondition } from '../../state/certificates/next-round.ts';
+import { certificateHosts } from '../install/cluster/certificate-hosts.ts';
+import { cluster } from '../install/cluster/nodes-under-test.ts';
+import type { ClusterWork } from '../install/cluster/rollout.ts';
+import { type Progress, rotationRound } from './rotation-round.ts';
+
+const healthy: KeysCondition = {
+  hasKey: true,
+  validAuthority: 'PEM',
+  rotation: null,
+  former: 'none',
+  isExpired: false,
+};
+const begunIn = (phase: Rotation['phase'], hold = false): Partial<KeysCondition> => ({
+  rotation: { formatVersion: 1, authority: true, hold, phase, startedAtUnixMs: 0 },
+});
+
+const WORDS = {
+  'Begin the': 'begin',
+  'bring the nodes': 'files',
+  'most nodes': 'majority',
+  'cut off': 'nobodyCutOff',
+  'sign the record': 'record',
+  'Renew the clients': 'clients',
+  'in place of the old': 'swap',
+};
+
+/** The plan in short: each phase with the steps that matter, then the ending. */
+function story(keys: Partial<KeysCondition>, { authority = false, hold = false, finish = false } = {}): string {
+  const progress: Progress = { hosts: certificateHosts([]), renewed: new Set(), ending: 'renewed' };
+  const order = { clusterId: cluster.clusterId, authority, hold, wanted: { authority, finish }, progress };
+  const plan = rotationRound.plan(order, { cluster, keys: { ...healthy, ...keys } });
+  const words = plan.steps.flatMap(({ title }) =>
+    title.startsWith('Enter the phase')
+      ? `${title.split(' ').at(-1)}:`
+      : (Object.entries(WORDS).find(([part]) => title.includes(part))?.[1] ?? []),
+  );
+  void plan.outcome({} as ClusterWork);
+  return `${words.join(' ')} => ${progress.ending}`;
+}
+
+const TRUST_BOTH = 'trustBoth: files majority handOut: clients';
+const FORGET_OLD = 'forgetOld: nobodyCutOff record files majority settle: swap clients => replaced';
+const AFTER_PAUSE = `renew: nobodyCutOff record files majority ${FORGET_OLD}`;
+const RENEWAL = 'begin renew: files settle: swap clients => renewed';
+
+it('renews on whichever hosts answer', () => {
+  expect(story({})).toBe(RENEWAL);
+});
+
+it('lets a new authority go on only with most nodes, and cuts off none that works', () => {
+  expect(story({}, { authority: true })).toBe(`begin ${TRUST_BOTH} ${AFTER_PAUSE}`);
+});
+
+it('pauses once clients have their files, also after an interruption', () => {
+  expect(story({}, { authority: true, hold: true })).toBe(`begin ${TRUST_BOTH} => paused`);
+  expect(story(begunIn('trustBoth', true))).toBe(`${TRUST_BOTH} => paused`);
+  expect(story(begunIn('trustBoth', true), { finish: true })).toBe(`${TRUST_BOTH} ${AFTER_PAUSE}`);
+});
+
+it('ends a pause, or brings the files again if the pause is asked for again', () => {
+  expect(story(begunIn('handOut', true))).toBe(`handOut: clients ${AFTER_PAUSE}`);
+  expect(story(begunIn('handOut', true), { authority: true, hold: true })).toBe('handOut: files clients => paused');
+});
+
+it('continues in the phase that was interrupted', () => {
+  expect(story(begunIn('trustBoth'))).toBe(`${TRUST_BOTH} ${AFTER_PAUSE}`);
+  expect(story(begunIn('forgetOld'))).toBe(FORGET_OLD);
+  expect(story(begunIn('settle'))).toBe('settle: swap clients => replaced');
+});
+
+it('brings clients back before a new authority', () => {
+  expect(story({ isExpired: true }, { authority: true, hold: true })).toBe(RENEWAL);
+});
+
+it('replaces an expired authority without a majority or a pause', () => {
+  expect(story({ validAuthority: null, isExpired: true }, { authority: true, hold: true })).toBe(
+    'begin trustBoth: files handOut: clients renew: record files forgetOld: record files settle: swap clients => replaced',
+  );
+});
+
+it('needs most nodes for a pause, even if their certificates have expired', () => {
+  expect(story({ ...begunIn('trustBoth', true), isExpired: true })).toBe(`${TRUST_BOTH} => paused`);
+});
+
+it('keeps an authority whose key is lost until the replacement is finished', () => {
+  expect(story({ former: 'shown' })).toBe('files majority clients => keptFormer');
+  expect(story({ former: 'shown' }, { finish: true })).toBe(`begin trustBoth: files handOut: clients ${AFTER_PAUSE}`);
+});
+
+it('begins an interrupted renewal anew', () => {
+  expect(story({ rotation: { formatVersion: 1, authority: false, phase: 'settle', startedAtUnixMs: 0 } })).toBe(
+    RENEWAL,
+  );
+});
+
+it('advises no pause after a failure beside a lost authority, because that round has none', async () => {
+  const progress: Progress = { hosts: certificateHosts([]), renewed: new Set(), ending: 'renewed' };
+  const wanted = { authority: false, finish: false };
+  const order = { clusterId: cluster.clusterId, authority: true, hold: true, wanted, progress };
+  const { steps } = rotationRound.plan(order, { cluster, keys: { ...healthy, former: 'shown' } });
+  const work = { cluster, run: { signal: new AbortController().signal } } as ClusterWork;
+  await expect(steps.find(({ title }) => title.includes('most nodes'))?.run(work)).rejects.toMatchObject({
+    failure: { remedies: [{ kind: 'continueAuthority' }] },
+  });
+});

@@ -1,0 +1,261 @@
+/**
+ * One round of a replacement of certificates. `next-round.ts` decides which, and `key-rotation.ts` describes its phases.
+ * If one fails, the next run continues it, because nodes in successive phases work together.
+ */
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import type { RotateOrder } from '../../../contract/certificates.ts';
+import { wayWithout } from '../../hosts/registry/host-in-use.ts';
+import type { ClusterKeys } from '../../state/certificates/cluster-keys.ts';
+import type { Issuer } from '../../state/certificates/issuer.ts';
+import { type RotationPhase, rotationPhaseSchema } from '../../state/certificates/key-rotation.ts';
+import { type KeysCondition, nextRound, type Round, type Wanted } from '../../state/certificates/next-round.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import { advice, asNextStep, nextStepOf } from '../../state/failures/pure/advice.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
+import { type CertificateHosts, installCertificates } from '../install/cluster/certificate-hosts.ts';
+import { explained, type NodeOnHost, type Recipients, reachedOf } from '../install/cluster/node-files.ts';
+import type { ClusterStep, ClusterWork, ProvisioningParts } from '../install/cluster/rollout.ts';
+import { isMajority } from '../install/cluster/some-hosts.ts';
+import type { Change } from '../runner/change.ts';
+import { midway } from '../runner/runner.ts';
+
+/** `keptFormer`: the nodes trust this console's authority beside one whose key is not here. */
+type Ending = 'renewed' | 'replaced' | 'paused' | 'keptFormer';
+
+/** What the steps of one replacement have found and done so far. */
+export interface Progress {
+  readonly hosts: CertificateHosts;
+  /** Paths of the clients' certificates that were replaced. */
+  readonly renewed: Set<string>;
+  /** The intermediate that was asked for. null: none. Missing: it stays. */
+  issuer?: Issuer | null;
+  /** How the last round has ended. */
+  ending: Ending;
+  hasQuorum?: boolean;
+}
+
+interface RoundOrder extends Pick<RotateOrder, 'authority' | 'hold' | 'clients'> {
+  readonly clusterId: string;
+  readonly wanted: Wanted;
+  readonly progress: Progress;
+}
+
+interface Facts {
+  readonly cluster: StoredCluster;
+  readonly keys: KeysCondition;
+}
+
+interface Course extends Progress {
+  readonly order: RoundOrder;
+  readonly round: Round;
+  readonly isExpired: boolean;
+  /** It is to end in the pause. */
+  readonly hold: boolean;
+  /** The phase in which it continues an earlier run. */
+  readonly resumedIn: RotationPhase | undefined;
+}
+
+type HostPhase = Exclude<RotationPhase, 'settle'>;
+
+/** Scripts wait for these step names, so they keep their released words. */
+const stages: Readonly<Record<HostPhase, string>> = {
+  trustBoth: 'Trust both authorities',
+  handOut: 'Trust both authorities',
+  renew: 'New certificates',
+  forgetOld: 'Trust the new authority only',
+};
+
+const NEW_FILES = ["issue the clients' files of the new CA on this computer"];
+const lines: Readonly<Record<HostPhase, string>> = {
+  trustBoth: 'let the nodes trust the old and the new CA',
+  handOut: 'let the nodes that were left out trust the old and the new CA',
+  renew: 'give the nodes new keys and certificates',
+  forgetOld: 'let the nodes trust only the new CA',
+};
+
+/** Runs only inside `rotation`, which has judged conflicts and unfinished orders. */
+export const rotationRound: Change<RoundOrder, Facts, ProvisioningParts> = {
+  name: 'rotationRound',
+  observe: async ({ store, keysOf }, { clusterId, progress }) => ({
+    cluster: store.cluster(clusterId),
+    keys: await keysOf(clusterId).condition(progress.hosts.all.map(({ member }) => member)),
+  }),
+  plan(order, { cluster, keys }) {
+    const round = nextRound(keys, order.wanted);
+    const resumed = round === 'continue' ? keys.rotation : null;
+    // A pause is for clients of the old authority. If the nodes' certificates have expired, it renews them.
+    const canHold = keys.validAuthority !== null && !order.wanted.finish && round !== 'keepFormer';
+    const hold = canHold && (order.hold || (resumed?.hold === true && resumed.phase === 'trustBoth'));
+    const course = { ...order.progress, order, round, hold, isExpired: keys.isExpired, resumedIn: resumed?.phase };
+    const { steps, ending } = stepsOf(course);
+    return {
+      kind: 'certificatesRotate',
+      title: `Replace the certificates of ${cluster.name}`,
+      cluster,
+      conflictsWith: () => false,
+      unfinished: 'judged',
+      lock: 'some',
+      steps,
+      outcome: () => (order.progress.ending = ending),
+    };
+  },
+};
+
+function stepsOf(course: Course): { steps: ClusterStep[]; ending: Ending } {
+  const { round, hold, resumedIn, hosts } = course;
+  if (round === 'keepFormer') {
+    // Hosts that are dead must not hold this up, because a recovery needs the key.
+    const applies = (work: ClusterWork) => workingLeftOut(work, hosts).length > 0;
+    const steps = [...install(course, 'trustBoth'), { ...needMajority(course, 'trustBoth'), applies }];
+    return { steps: [...steps, renewClients(course, NEW_FILES)], ending: 'keptFormer' };
+  }
+  const all: readonly RotationPhase[] = round === 'renew' ? ['renew', 'settle'] : rotationPhaseSchema.options;
+  const left = all.slice(resumedIn === undefined ? 0 : all.indexOf(resumedIn));
+  const pauses = hold && left.includes('handOut');
+  const phases = pauses ? left.slice(0, left.indexOf('handOut') + 1) : left;
+  const steps = phases.flatMap((phase) => [enter(phase), ...stepsIn(course, phase)]);
+  return {
+    steps: round === 'continue' ? steps : [begin(course), ...steps],
+    ending: pauses ? 'paused' : round === 'renew' ? 'renewed' : 'replaced',
+  };
+}
+
+function stepsIn(course: Course, phase: RotationPhase): ClusterStep[] {
+  const { round, hold, isExpired, resumedIn } = course;
+  switch (phase) {
+    case 'trustBoth': {
+      const needsMost = round !== 'dropFormer' && (hold || !isExpired);
+      return [...install(course, phase), ...(needsMost ? [needMajority(course, phase)] : [])];
+    }
+    case 'handOut':
+      // A pause that is asked for again brings the files to hosts that were left out.
+      return [
+        ...(hold && resumedIn === phase ? install(course, phase) : []),
+        renewClients(course, resumedIn === phase ? [] : NEW_FILES),
+      ];
+    case 'renew':
+    case 'forgetOld': {
+      if (round === 'renew') return install(course, phase);
+      const change = [recordAuthority(phase), ...install(course, phase)];
+      return isExpired ? change : [refuseToCutOff(course, phase), ...change, needMajority(course, phase)];
+    }
+    case 'settle': {
+      const says = `renew the clients' certificates on this computer${course.order.clients ? '' : ' if they are due'}`;
+      return [settle(course), renewClients(course, round === 'renew' ? [says] : [])];
+    }
+  }
+}
+
+/** A step on the keys of this computer. They decide what hosts get, so it needs the lock too. */
+function onKeys(title: string, run: (keys: ClusterKeys, work: ClusterWork) => Promise<unknown>): ClusterStep {
+  return { title, risk: 'changesHost', run: (work) => run(work.parts.keysOf(work.cluster.clusterId), work) };
+}
+
+function begin({ round, order, issuer }: Course): ClusterStep {
+  const authority = round === 'dropFormer' ? 'own' : round === 'newAuthority' ? 'new' : null;
+  const isOrdered = authority === 'new' && order.authority && !order.hold;
+  return onKeys('Begin the replacement', (keys) =>
+    keys.beginRotation({ authority, hold: order.hold, isOrdered, issuer }),
+  );
+}
+
+function enter(phase: RotationPhase): ClusterStep {
+  return onKeys(`Enter the phase ${phase}`, async ({ rotation, issuers }) => {
+    const stored = await rotation.current();
+    const entered = stored === null || stored.phase === phase ? stored : await rotation.advance(stored);
+    if (entered?.phase !== phase) throw new RangeError(`the replacement is in ${entered?.phase}, not in ${phase}`);
+    await rotation.share(entered);
+    await issuers.share();
+  });
+}
+
+/** From here on the new authority signs, because hosts will soon know no other. */
+function recordAuthority(phase: HostPhase): ClusterStep {
+  return onKeys(`${stages[phase]}: sign the record with the new CA`, (_, { claim }) => claim.recordProgress());
+}
+
+function install(course: Course, phase: HostPhase): ClusterStep[] {
+  const { hosts, hold, isExpired } = course;
+  const stage = stages[phase];
+  // While the nodes show expired ones, those stay on record: the next run must know that no client is served.
+  const renews = hold ? 'due' : !isExpired || phase === 'renew' ? 'invalid' : 'none';
+  const note = onKeys(`${stage}: note the nodes that were left out`, (keys) =>
+    keys.noteLeftOut([...hosts.leftOut.keys()].map(({ member }) => member.nodeId)),
+  );
+  return [...installCertificates(hosts, { stage, says: lines[phase], renews, isExpired }), note].map((step) =>
+    inStage(course, phase, step),
+  );
+}
+
+function settle({ hosts, round }: Course): ClusterStep {
+  return onKeys('Put the new certificates in place of the old ones', async (keys, { claim }) => {
+    const members = hosts.all.map(({ member }) => member);
+    // Nodes that were left out get theirs from a later run or an apply.
+    for (const member of members) await keys.ofNode(member, 'invalid');
+    if (round !== 'renew') await claim.recordProgress();
+    await keys.rotation.settle(members.map(({ nodeId }) => nodeId));
+    await keys.issuers.share();
+  });
+}
+
+function renewClients({ order, renewed }: Course, says: readonly string[]): ClusterStep {
+  const step = onKeys("Renew the clients' certificates", async (keys) => {
+    const all = order.clients === true && renewed.size === 0;
+    for (const path of await keys.renewClients({ all })) renewed.add(path);
+  });
+  return { ...step, says };
+}
+
+/** What the nodes that were reached have got from a phase, and what follows if they are too few. */
+const ifTooFew = {
+  trustBoth: 'trust the new CA, so clients must keep their files',
+  renew: 'have certificates of the new CA, so both CAs stay trusted',
+  forgetOld: 'have dropped the old CA, so the others still admit its clients',
+} as const;
+
+/** Hosts can go away at any time. Without most of them, the next phase would split the cluster or be in name only. */
+function needMajority(course: Course, phase: keyof typeof ifTooFew): ClusterStep {
+  const { all, leftOut } = course.hosts;
+  const run = () => {
+    const reached = reachedOf(course.hosts).length;
+    if (isMajority(reached, all.length)) return;
+    const failure = failureOf([...leftOut.values()][0]);
+    const names = listed([...leftOut.keys()].map(({ member }) => member.name));
+    const message = `Only ${reached} of ${all.length} nodes ${ifTooFew[phase]}. Left out: ${names}. ${failure.message}`;
+    throw new FailureError({ ...failure, message });
+  };
+  return inStage(course, phase, { title: `${stages[phase]}: check that most nodes have it`, risk: 'none', run });
+}
+
+/** The nodes that are left out but still work with the others, each with its error. */
+function workingLeftOut({ parts, cluster }: ClusterWork, { leftOut }: Recipients): [NodeOnHost, unknown][] {
+  const peers = parts.nodes.status(cluster.clusterId).members.flatMap(({ sample }) => sample?.peers ?? []);
+  return [...leftOut].filter(([{ member }]) =>
+    peers.some(({ memberSlot, connected }) => connected && memberSlot === member.memberSlot),
+  );
+}
+
+/** A node that is left out but still works with the others would be refused in this phase. */
+function refuseToCutOff(course: Course, phase: HostPhase): ClusterStep {
+  const run = (work: ClusterWork) => {
+    for (const [{ member, host }, error] of workingLeftOut(work, course.hosts)) {
+      const failure = failureOf(error);
+      const message = `${member.name} works with the others, but cannot get its new files, and would be cut off. ${failure.message}`;
+      const without = wayWithout({ cluster: work.cluster.name, node: member.name, host: host.name });
+      throw new FailureError({ ...failure, message, ...asNextStep(nextStepOf(failure), without) });
+    }
+  };
+  return inStage(course, phase, { title: `${stages[phase]}: check that no node is cut off`, risk: 'none', run });
+}
+
+/** A failure of the step names the stage, and the order that continues it. */
+function inStage({ hold, order }: Course, phase: HostPhase, step: ClusterStep): ClusterStep {
+  return explained(step, (error, { cluster, run }) => {
+    const wayOn = advice('Then replace the certificates again, which continues where it stopped.', {
+      kind: hold ? 'replaceAuthority' : order.authority ? 'continueAuthority' : 'rotateCertificates',
+      cluster: cluster.name,
+    });
+    const done = `The replacement of certificates stopped in "${stages[phase]}".`;
+    return run.signal.aborted ? error : midway(error, { done, wayOn });
+  });
+}

@@ -1,0 +1,232 @@
+/**
+ * Replaces a cluster's certificates, in whatever state it is. This change checks the order and completes the keys on this
+ * computer. Then it runs one or two rounds (`rotation-round.ts`), each planned from the keys as they are by then.
+ */
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import type { RotateOrder } from '../../../contract/certificates.ts';
+import { noAuthorityKey } from '../../state/certificates/cluster-keys.ts';
+import { namesInEffect } from '../../state/certificates/names.ts';
+import { type KeysCondition, nextRound } from '../../state/certificates/next-round.ts';
+import { whenSuperseded } from '../../state/certificates/pure/keys-state.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { advice, asNextStep } from '../../state/failures/pure/advice.ts';
+import { keepNodeKeys } from '../adoption/adopted-keys.ts';
+import { findOnHost } from '../adoption/found-on-host.ts';
+import { certificateHosts, checkClocks } from '../install/cluster/certificate-hosts.ts';
+import { type NodeFacts, observeNodes, type Recipients, reachedOf } from '../install/cluster/node-files.ts';
+import type { ClusterStep, ProvisioningParts } from '../install/cluster/rollout.ts';
+import { isMajority } from '../install/cluster/some-hosts.ts';
+import { runsOf } from '../runner/admission.ts';
+import type { Change } from '../runner/change.ts';
+import { unfinishedChange } from '../runner/conflicts.ts';
+import { runNested } from '../runner/runner.ts';
+import { bringIssuer, nextIssuer } from './next-issuer.ts';
+import { awaitQuorum, connectAsClient, sayRotation } from './rotation-outcome.ts';
+import { type Progress, rotationRound } from './rotation-round.ts';
+
+/** The reason and the consent come with the request. */
+type Order = Omit<RotateOrder, 'why'> & { readonly clusterId: string };
+
+export interface RotationFacts extends NodeFacts {
+  readonly keys: KeysCondition;
+  readonly hasCertificates: boolean;
+  /** Another console has brought in a newer authority. */
+  readonly isSuperseded: boolean;
+  /** Certificates have expired, or the authority's key is missing. */
+  readonly needsRepair: boolean;
+  /** Names of the nodes that are known to load certificates only at their start. */
+  readonly earlier?: readonly string[];
+}
+
+/**
+ * Its refusals end the operation, before any change: `noAuthorityKey`, `rotationUnderWay`, `notConfirmed`, `refused`,
+ * `caCannotSign`, `wrongClock`, `noMajority`.
+ */
+export const rotation: Change<Order, RotationFacts, ProvisioningParts> = {
+  name: 'rotation',
+  async observe(parts, { clusterId }) {
+    const { dates, clock, keysOf } = parts;
+    const { cluster, nodes } = observeNodes(parts, clusterId);
+    const { certificates, isSuperseded } = await keysOf(clusterId).authorityHere();
+    const keys = await keysOf(clusterId).condition(nodes.map(({ member }) => member));
+    const hasExpired = (dates.expireAtUnixMs(clusterId) ?? Number.POSITIVE_INFINITY) < clock();
+    const needsRepair = hasExpired || dates.keysState(clusterId)?.authorityKey === 'missing';
+    const earlier = parts.nodes
+      .status(clusterId)
+      .members.flatMap(({ name, sample }) => (sample !== null && sample.certificates === undefined ? name : []));
+    return { cluster, nodes, keys, earlier, hasCertificates: certificates.length > 0, isSuperseded, needsRepair };
+  },
+  plan(order, facts) {
+    const { cluster, nodes, keys, needsRepair } = facts;
+    const { name } = cluster;
+    const progress: Progress = { hosts: certificateHosts(nodes), renewed: new Set(), ending: 'renewed' };
+    const isFinished = order.finish && keys.former === 'none' && keys.rotation === null && order.ca === undefined;
+    const isLost = order.authority && !keys.hasKey;
+    const refusal = refusalOf(order, facts);
+    return {
+      kind: 'certificatesRotate',
+      title: isLost ? `Replace the CA of ${name} without its key` : `Replace the certificates of ${name}`,
+      cluster,
+      // Without valid certificates and their key, a restore or recovery can be neither continued nor begun anew.
+      unfinished: needsRepair && cluster.lifecycle !== 'destroying' ? 'judged' : undefined,
+      lock: 'some',
+      steps: [
+        // A console that is behind must hear that first, because it judges by outdated keys.
+        { title: 'Read the record', risk: 'none', run: ({ claim }) => claim.look() },
+        { title: 'Check the order', risk: 'none', run: () => refusal && Promise.reject(refusal) },
+        ...(isFinished || refusal ? [] : [...preparation(order, keys, progress), ...rounds(order, facts, progress)]),
+      ],
+      outcome: (work) =>
+        isFinished
+          ? `Nothing to finish: the nodes of ${name} trust one CA.`
+          : sayRotation({ ...work, ...progress, before: keys }),
+    };
+  },
+};
+
+function refusalOf(order: Order, { cluster, keys, hasCertificates, isSuperseded }: RotationFacts): FailureError | null {
+  const { hasKey, rotation: begun, isExpired } = keys;
+  const { name } = cluster;
+  if (!hasCertificates)
+    return new FailureError({
+      kind: 'pendingChanges',
+      message: `${name} has no certificates yet.`,
+      ...asNextStep(advice('Apply its plan, which creates them.', { kind: 'applyPlan', cluster: name })),
+    });
+  if (isSuperseded && !order.authority)
+    return new FailureError({
+      kind: 'rotationUnderWay',
+      message: `The nodes of ${name} trust a newer CA than this console's, and clients may have moved to it. Nothing was changed.`,
+      ...asNextStep(whenSuperseded(name)),
+    });
+  if (!hasKey && !order.authority) return noAuthorityKey(name);
+  if (!hasKey && order.confirmName !== name)
+    return new FailureError({
+      kind: 'notConfirmed',
+      message: `The CA key of ${name} is not on this console. A new CA takes the cluster from any console that has that key; its name was not repeated.`,
+      nextStep: `Type ${name} to confirm.`,
+    });
+  if (begun?.isOrdered && !order.authority && !order.finish && !isExpired)
+    return unfinishedChange(
+      advice(
+        `The CA of ${name} is being replaced. Continuing that locks out clients with the old files, so a renewal does not do it.`,
+        { kind: 'continueAuthority', cluster: name },
+        { kind: 'abandonChange', cluster: name },
+      ),
+    );
+  const canHold = begun?.authority ? ['trustBoth', 'handOut'].includes(begun.phase) : order.authority;
+  if (!order.hold || (canHold && !order.finish)) return null;
+  return new FailureError({
+    kind: 'refused',
+    message: `There is no point to pause at: ${order.finish ? 'the replacement is to be finished' : begun?.authority ? 'the interrupted replacement is past it' : 'the CA is not replaced'}. Nothing was changed.`,
+    nextStep: 'Replace the certificates without the pause.',
+  });
+}
+
+function preparation(order: Order, keys: KeysCondition, progress: Progress): ClusterStep[] {
+  const { hosts } = progress;
+  const { hasKey, validAuthority, former } = keys;
+  const round = nextRound(keys, { authority: order.authority, finish: order.finish ?? false });
+  const isChosen = order.authority && validAuthority !== null && (round === 'newAuthority' || round === 'renew');
+  const checkIssuer: ClusterStep = {
+    title: 'Check the intermediate',
+    risk: 'none',
+    async run(work) {
+      const issuer = await nextIssuer(work, { order, round, hasKey });
+      if (order.ca !== undefined) progress.issuer = issuer;
+    },
+  };
+  const takeIssuer: ClusterStep = {
+    title: 'Put the intermediate in place',
+    risk: 'changesHost',
+    says: `let ${order.ca ?? "the cluster's own CA"} sign the certificates that clients see`,
+    run: (work) => bringIssuer(work, progress.issuer ?? null),
+  };
+  return [
+    checkIssuer,
+    checkClocks(hosts, round === 'renew' ? validAuthority : null),
+    ...(isChosen ? [refuseMinority(hosts)] : []),
+    ...(!hasKey || former !== 'none' ? [fetchNodeKeys(hosts)] : []),
+    ...(order.ca === undefined ? [] : [takeIssuer]),
+    ...(hasKey ? [] : [addOwnAuthority(hosts)]),
+  ];
+}
+
+function rounds(order: Order, { cluster, keys, earlier = [] }: RotationFacts, progress: Progress): ClusterStep[] {
+  const { hasKey } = keys;
+  // In place of a lost key, this console's authority is the new one.
+  const wanted = { authority: order.authority && hasKey, finish: order.finish ?? false };
+  const round = { ...order, wanted, progress };
+  const first: ClusterStep = {
+    title: 'Replace the certificates',
+    risk: 'changesHost',
+    says: [
+      ...(hasKey ? runsOf(rotationRound.plan(round, { cluster, keys })) : afterLostKey(order)),
+      ...(earlier.length === 0
+        ? []
+        : [`at each of these stages, restart the nodes of an earlier release: ${listed(earlier)}`]),
+    ],
+    run: (work) => runNested(work, rotationRound, { order: round, consent: work.consent }),
+  };
+  const second = {
+    ...first,
+    title: 'Replace the CA after a renewal',
+    says: nextRound(keys, wanted) === 'renew' ? 'replace the CA' : [],
+    applies: () => progress.ending === 'renewed',
+  };
+  return [first, ...(wanted.authority ? [second] : []), connectAsClient(progress), awaitQuorum(progress)];
+}
+
+/** The round cannot be planned yet, because it depends on the certificates that the steps before it fetch. */
+function afterLostKey({ finish }: Order): string[] {
+  const rest = 'give the nodes new keys and certificates';
+  return [
+    'bring the new CA to the nodes',
+    finish ? `${rest}, and let them trust only the new CA` : `${rest}, if theirs are of no more use`,
+  ];
+}
+
+/** Another console might make another authority with the other hosts. That risk is only taken if there is no other way. */
+const refuseMinority = (hosts: Recipients): ClusterStep => ({
+  title: 'Check that most hosts answer',
+  risk: 'none',
+  run({ cluster }) {
+    if (isMajority(reachedOf(hosts).length, hosts.all.length)) return;
+    const away = listed([...hosts.leftOut.keys()].map(({ host }) => host.name));
+    throw new FailureError({
+      kind: 'noMajority',
+      message: `A new CA needs a majority of the hosts of ${cluster.name}. Not reached: ${away}. Nothing was changed.`,
+      nextStep: 'Make the hosts reachable again. Until then, the certificates can be renewed without a new CA.',
+      remedies: [{ kind: 'rotateCertificates', cluster: cluster.name }],
+    });
+  },
+});
+
+/**
+ * Clients of a lost authority work only while the nodes show its certificates, which cannot be issued again. So those
+ * that the adoption could not read are read now.
+ */
+const fetchNodeKeys = (hosts: Recipients): ClusterStep => ({
+  title: "Fetch the nodes' certificates",
+  risk: 'changesHost',
+  async run({ parts, cluster, run }) {
+    const keys = parts.keysOf(cluster.clusterId);
+    for (const { member, host } of reachedOf(hosts)) {
+      if ((await keys.known(member, namesInEffect(cluster))) !== null) continue;
+      const found = await findOnHost(parts, host, { withKeys: true, signal: run.signal });
+      const nodes = found.flatMap((one) => one.nodes).filter(({ nodeId }) => nodeId === member.nodeId);
+      await keepNodeKeys(keys.dir, nodes);
+    }
+  },
+});
+
+const addOwnAuthority = ({ all }: Recipients): ClusterStep => ({
+  title: 'Create a CA in place of the lost one',
+  risk: 'changesHost',
+  says: 'create a CA on this computer',
+  async run({ parts, cluster }) {
+    const keys = parts.keysOf(cluster.clusterId);
+    await keys.noteLeftOut(all.map(({ member }) => member.nodeId));
+    await keys.addOwnAuthority();
+  },
+});

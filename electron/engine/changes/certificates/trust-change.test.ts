@@ -1,0 +1,35 @@
+import { expect, it } from 'vitest';
+import type { TrustChange } from '../../../contract/cas.ts';
+import { EMPTY_TRUST } from '../../state/certificates/client-trust.ts';
+import { cluster } from '../install/cluster/nodes-under-test.ts';
+import { previewOfPlan } from '../runner/admission.ts';
+import { trustChange } from './trust-change.ts';
+
+const meaning = { title: 'Revoke', runs: ['Refuse it.', 'Delete it.'], warnings: ['For good.'], after: EMPTY_TRUST };
+const revocation: TrustChange = { kind: 'revokeSerial', serial: 'AB' };
+
+function planOf(change: TrustChange, given: Partial<Parameters<typeof trustChange.plan>[1]> = {}) {
+  const facts = { cluster, nodes: [], meaning, authority: 'here', earlier: [], ...given } as const;
+  return trustChange.plan({ clusterId: cluster.clusterId, change }, facts);
+}
+
+it('shows what it does, and needs no majority', () => {
+  const plan = planOf(revocation);
+  expect(previewOfPlan(plan)).toMatchObject({
+    runs: [...meaning.runs, 'The nodes get the change while they run.'],
+    warnings: meaning.warnings,
+    refusals: [],
+  });
+  expect(plan.lock).toBe('some');
+});
+
+it("is refused without the authority's key, and where a node would ignore it", () => {
+  const wayOut = (authority: 'none' | 'withoutKey') => previewOfPlan(planOf(revocation, { authority })).remedies?.[0];
+  expect([wayOut('none'), wayOut('withoutKey')]).toMatchObject([{ kind: 'applyPlan' }, { kind: 'exportKeys' }]);
+  expect(planOf(revocation, { earlier: ['node-2 is older.'] }).refusals).toEqual(['node-2 is older.']);
+});
+
+it('remembers who was left out, unless the nodes tell each other', () => {
+  const notes = (change: TrustChange) => planOf(change).steps.some(({ title }) => title.includes('left out'));
+  expect([notes({ kind: 'clientCaRemove', fingerprint: 'ab' }), notes(revocation)]).toEqual([true, false]);
+});

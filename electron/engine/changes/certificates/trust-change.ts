@@ -1,0 +1,145 @@
+/**
+ * Changes which clients a cluster admits: further authorities, and revoked certificates. The change is wanted state, so
+ * an apply brings it to hosts that were left out. Nodes also tell each other what is revoked.
+ */
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import type { TrustChange, TrustQuestion } from '../../../contract/cas.ts';
+import type { Preview } from '../../../contract/preview.ts';
+import { dropRevokedFiles, issuedClients } from '../../state/certificates/client-files.ts';
+import { EMPTY_TRUST, planTrust, type TrustPlan } from '../../state/certificates/client-trust.ts';
+import { noAuthorityKey } from '../../state/certificates/cluster-keys.ts';
+import { readNotes } from '../../state/certificates/key-notes.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+import {
+  type Advice,
+  advice,
+  asNextStep,
+  failureAsAdvice,
+  joined,
+  remediesOf,
+  textOf,
+} from '../../state/failures/pure/advice.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
+import { certificateHosts, installCertificates } from '../install/cluster/certificate-hosts.ts';
+import { explained, type NodeFacts, observeNodes, type Recipients, sayLeftOut } from '../install/cluster/node-files.ts';
+import type { ClusterStep, ClusterWork, ProvisioningParts } from '../install/cluster/rollout.ts';
+import type { ClusterContext } from '../install/host/context.ts';
+import { planChange, previewOfPlan } from '../runner/admission.ts';
+import type { Change, Looking } from '../runner/change.ts';
+import { follow } from '../runner/follow.ts';
+
+const BRING = 'The nodes get the change while they run.';
+
+interface Facts extends NodeFacts {
+  readonly meaning: TrustPlan;
+  readonly authority: 'here' | 'withoutKey' | 'none';
+  /** See `earlierReleases`. */
+  readonly earlier: readonly Advice[];
+}
+
+/** `observe` throws FailureError `badCa`, `notFound`. */
+export const trustChange: Change<TrustQuestion, Facts, ProvisioningParts> = {
+  name: 'trust',
+  async observe(parts, { clusterId, change }) {
+    const { cluster, nodes } = observeNodes(parts, clusterId);
+    const meaning = await meaningOf(parts, cluster, change);
+    const { pair, certificates } = await parts.keysOf(clusterId).authorityHere();
+    const authority = pair !== null ? 'here' : certificates.length > 0 ? 'withoutKey' : 'none';
+    return { cluster, nodes, meaning, authority, earlier: pair === null ? [] : await earlierReleases(parts, cluster) };
+  },
+  plan({ change }, facts) {
+    const { cluster, nodes, meaning } = facts;
+    const hosts = certificateHosts(nodes);
+    const isRevocation = change.kind === 'revokeFile' || change.kind === 'revokeSerial';
+    const apply = { kind: 'applyPlan', cluster: cluster.name } as const;
+    const notTaken = (error: unknown) => {
+      const { kind, message } = failureOf(error);
+      const again = advice('The change is stored. Once the hosts answer, apply the plan.', apply);
+      return new FailureError({ kind, message: `No node was seen to take it. ${message}`, ...asNextStep(again) });
+    };
+    const later = isRevocation
+      ? 'A node that was left out learns of it as soon as it reaches another node. The next apply brings its host the file.'
+      : 'A node that was left out goes on as before. Apply the plan once its host answers.';
+    // A restart would not help a node of an earlier release, which ignores the file.
+    const [deliver] = installCertificates(hosts, { stage: 'Trust', says: BRING, renews: 'none', isExpired: false });
+    return {
+      kind: 'certificatesRotate',
+      title: meaning.title,
+      cluster,
+      refusals: refusalsOf(facts),
+      warnings: meaning.warnings,
+      lock: 'some',
+      steps: [
+        { title: 'Store the trust', risk: 'changesHost', says: meaning.runs, run: (work) => storeTrust(work, change) },
+        explained(deliver, notTaken),
+        ...(isRevocation ? [] : [noteLeftOut(hosts)]),
+      ],
+      outcome({ run }) {
+        const left = sayLeftOut(hosts);
+        const said = joined([
+          `Done: ${meaning.runs.join(' ')}`,
+          ...left,
+          ...(left.length > 0 ? [advice(later, apply)] : []),
+        ]);
+        run.recommend(remediesOf([said]).remedies);
+        return textOf(said);
+      },
+    };
+  },
+};
+
+export async function previewTrust(parts: Looking<ProvisioningParts>, order: TrustQuestion): Promise<Preview> {
+  return previewOfPlan((await planChange(parts, trustChange, { order })).plan);
+}
+
+function refusalsOf({ cluster: { name }, authority, earlier }: Facts): readonly Advice[] {
+  if (authority === 'here') return earlier;
+  if (authority === 'withoutKey') return [failureAsAdvice(failureOf(noAuthorityKey(name)))];
+  return [advice(`${name} has no certificates yet. Apply its plan first.`, { kind: 'applyPlan', cluster: name })];
+}
+
+/** Nodes of earlier releases would ignore the file, and go on admitting a revoked certificate. */
+export async function earlierReleases(parts: ClusterContext, cluster: StoredCluster): Promise<Advice[]> {
+  const { clusterId, name, releaseVersion, lifecycle, trust } = cluster;
+  if (trust !== undefined) return [];
+  if (lifecycle === 'provisioned' && releaseVersion === parts.resources.nodeBundleVersion) return [];
+  const wait = { clusterId, timeoutMs: limitMs.reports, signal: new AbortController().signal };
+  await follow(parts.nodes, wait, (now) => (now.members.every(({ sample }) => sample !== null) ? now : null));
+  const { members } = parts.nodes.status(clusterId);
+  const isEarlier = ({ sample }: (typeof members)[number]) =>
+    sample === null ? lifecycle !== 'provisioned' : sample.certificates?.revoked === undefined;
+  const earlier = members.every(({ sample }) => sample === null) ? members : members.filter(isEarlier);
+  if (earlier.length === 0) return [];
+  const text = `Not known to run a release that can do this: ${listed(earlier.map((one) => one.name))}. Apply the plan first, which upgrades the nodes.`;
+  return [advice(text, { kind: 'applyPlan', cluster: name })];
+}
+
+async function meaningOf(parts: ClusterContext, cluster: StoredCluster, change: TrustChange): Promise<TrustPlan> {
+  const keys = parts.keysOf(cluster.clusterId);
+  const { certificates: authorities } = await keys.authorityHere();
+  const [before, nowUnixMs] = [cluster.trust ?? EMPTY_TRUST, parts.clock()];
+  const issued = await issuedClients(keys.dir, { authorities, revoked: before.revoked, nowUnixMs });
+  const needsUpgrade = cluster.releaseVersion !== parts.resources.nodeBundleVersion;
+  return planTrust(change, { cluster: cluster.name, needsUpgrade, before, authorities, issued, nowUnixMs });
+}
+
+/** Starts from the store again, because an adoption since the plan may have brought revocations that must stay. */
+async function storeTrust({ parts, cluster: { clusterId }, claim }: ClusterWork, change: TrustChange): Promise<void> {
+  const keys = parts.keysOf(clusterId);
+  const cluster = parts.store.cluster(clusterId);
+  const { after } = await meaningOf(parts, cluster, change);
+  parts.store.putCluster({ ...cluster, trust: after });
+  await claim.recordProgress();
+  await dropRevokedFiles(keys.dir, after.revoked);
+  await keys.ensure();
+}
+
+function noteLeftOut({ leftOut }: Recipients): ClusterStep {
+  const run = ({ parts, cluster }: ClusterWork) => {
+    const keys = parts.keysOf(cluster.clusterId);
+    const nodeIds = [...leftOut.keys()].map(({ member }) => member.nodeId);
+    return keys.noteLeftOut([...new Set([...readNotes(keys.dir).leftOut, ...nodeIds])]);
+  };
+  return { title: 'Note the nodes that were left out', risk: 'none', run };
+}

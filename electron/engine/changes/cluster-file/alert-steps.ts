@@ -1,0 +1,160 @@
+/** The section `alerts` of a cluster file: the step that brings a cluster to it, and the entries for a cluster. */
+import type * as z from 'zod';
+import { type Receiver, secretNameOf, tokenNameOf } from '../../../../cluster-node/contract/alert-settings.ts';
+import { DEFAULT_ALERT_AFTER_MS } from '../../../../cluster-node/contract/alerts.ts';
+import type { DutiesFile } from '../../../../cluster-node/contract/duties.ts';
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { receiverKinds } from '../../../contract/alert-view.ts';
+import {
+  type AlertChange,
+  mailServerIn,
+  mailServerText,
+  type NewReceiver,
+  newReceiverSchema,
+} from '../../../contract/alerts.ts';
+import { type alertEntries, LEFT_OUT, type ReceiverEntry } from '../../../contract/cluster-file-alerts.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
+import { alertSettings, receiverOf } from '../alerts/changes.ts';
+import { storedDuties } from '../install/cluster/duties.ts';
+import { canonicalJson } from '../install/plan/canonical-json.ts';
+import type { NamedFiles } from './named-files.ts';
+import { beginPart, clusterIdOf, type FileReader, type FileWork, type Step } from './parts.ts';
+import type { Path, ReadFile } from './read-file.ts';
+
+export interface Given {
+  readonly read: ReadFile;
+  readonly files: NamedFiles;
+  readonly cluster: StoredCluster | null;
+}
+
+/** A file without the section leaves the alerts as they are. Throws FailureError `badClusterFile`. */
+export async function alertSteps(parts: FileReader, given: Given): Promise<Step[]> {
+  const { file, refuse } = given.read;
+  if (file.alerts === undefined) return [];
+  const now = given.cluster && (await storedDuties(parts, given.cluster.clusterId));
+  const { receivers: present = [], afterMs = DEFAULT_ALERT_AFTER_MS, consoleUrl } = now?.duties.alerts ?? {};
+  // Lines that were lost must not switch the alerts off.
+  if (file.alerts.receivers === undefined && present.length > 0)
+    refuse(
+      ['alerts'],
+      `${file.name} has receivers, and "receivers" is missing. To remove them, write "receivers: []".`,
+    );
+  const wanted: NewReceiver[] = [];
+  for (const [at, entry] of (file.alerts.receivers ?? []).entries()) {
+    const one = await receiverIn({ ...given, now, entry, at });
+    if (wanted.some(({ name }) => name === one.name))
+      refuse(['alerts', 'receivers', at], `two receivers are named ${one.name}.`);
+    wanted.push(one);
+  }
+  const isSame = (receiver: Receiver, one: NewReceiver) => {
+    const other = receiverOf(one);
+    return (
+      canonicalJson(receiver) === canonicalJson(other.receiver) &&
+      Object.entries(other.secrets).every(([name, secret]) => now?.secrets[name] === secret)
+    );
+  };
+  const removed = present.filter((receiver) => !wanted.some((one) => isSame(receiver, one))).map(({ name }) => name);
+  const added = wanted.filter((one) => !present.some((receiver) => isSame(receiver, one)));
+  const { after = DEFAULT_ALERT_AFTER_MS, 'console-url': url } = file.alerts;
+  const isConfigured = after !== afterMs || url !== consoleUrl;
+  const changes: AlertChange[] = [
+    ...removed.map((name) => ({ kind: 'remove', name }) as const),
+    ...added.map((receiver) => ({ kind: 'add', receiver }) as const),
+    ...(isConfigured ? [{ kind: 'configure', afterMs: after, consoleUrl: url ?? null } as const] : []),
+  ];
+  if (changes.length === 0) return [];
+  const said = [
+    ...removed.flatMap((name) => (added.some((one) => one.name === name) ? [] : `remove ${name}`)),
+    ...added.map(({ name = '' }) => `${removed.includes(name) ? 'change' : 'add'} ${name}`),
+    ...(isConfigured ? ['change the settings'] : []),
+  ];
+  const begin = (work: FileWork) =>
+    beginPart(work, alertSettings, { order: { clusterId: clusterIdOf(work, file.name), changes } });
+  return [{ title: `Alerts: ${listed(said)}`, isDuty: true, begin }];
+}
+
+/** The server, and the login there. A secret that the cluster has is used for no other destination. */
+function destinationOf(entry: ReceiverEntry): string {
+  const { smtp = '', user, alertmanager, webhook, heartbeat } = entry;
+  const server = mailServerIn(smtp);
+  if (server !== null) return `${mailServerText(server).toLowerCase()} as ${user}`;
+  return URL.parse(alertmanager ?? webhook ?? heartbeat ?? '')?.origin ?? 'this server';
+}
+
+async function receiverIn({
+  read,
+  files,
+  now,
+  entry,
+  at,
+}: Given & { now: DutiesFile | null; entry: ReceiverEntry; at: number }): Promise<NewReceiver> {
+  const path = ['alerts', 'receivers', at];
+  const refuse = (message: string, ...field: string[]) => read.refuse([...path, ...field], message);
+  const kind = receiverKinds.find((one) => entry[one] !== undefined) ?? 'mail';
+  const { name = kind, mail: to, smtp, from, user, format, header } = entry;
+  const destination = destinationOf(entry);
+  const before = now?.duties.alerts?.receivers.find((one) => one.name === name && one.kind === kind);
+  const kept = before && destinationOf(entryOf(before, now)) === destination ? now?.secrets : undefined;
+  const inFile = await files.secret([...path, 'secret-file'], entry['secret-file'], destination);
+  const secret = () =>
+    inFile ??
+    kept?.[secretNameOf({ name })] ??
+    refuse(
+      `the cluster does not have the ${kind === 'mail' ? 'password' : 'whole URL'} of ${name} for ${destination}: give "secret-file".`,
+    );
+  const written = kind === 'mail' ? '' : (entry[kind] ?? '');
+  const url = written.endsWith(LEFT_OUT) ? secret().trim() : written;
+  if (inFile !== undefined && (kind === 'mail' ? user === undefined : url === written))
+    refuse(`"secret-file" needs a "user", or a URL that ends in "${LEFT_OUT}".`, 'secret-file');
+  if (URL.parse(url)?.origin !== URL.parse(written)?.origin)
+    refuse(`the secret URL of ${name} is at another host: give "secret-file" with the whole URL.`, kind);
+  const token = await tokenIn(
+    { read, files, entry, path },
+    kept?.[secretNameOf({ name })] === url ? kept[tokenNameOf({ name })] : undefined,
+  );
+  const own =
+    kind === 'mail'
+      ? { to, smtp, from, user, password: user === undefined ? undefined : secret() }
+      : { url, format, header, token };
+  const ca = await files.certificates([...path, 'ca'], entry.ca);
+  const parsed = newReceiverSchema.safeParse({ kind, name, ca, ...own });
+  if (!parsed.success) return refuse(`${name}: ${parsed.error.issues[0]?.message}.`);
+  try {
+    receiverOf(parsed.data);
+  } catch {
+    refuse('"ca" is no certificate in PEM form.', 'ca');
+  }
+  return parsed.data;
+}
+
+/** `kept`: the cluster's token for exactly this URL. Another path of the same host may be somebody else's. */
+async function tokenIn(
+  { read, files, entry, path }: Pick<Given, 'read' | 'files'> & { entry: ReceiverEntry; path: Path },
+  kept: string | undefined,
+): Promise<string | undefined> {
+  if (!entry.bearer && entry.header === undefined) return undefined;
+  const inFile = await files.secret([...path, 'token-file'], entry['token-file'], destinationOf(entry));
+  return inFile ?? kept ?? read.refuse(path, 'the cluster has no token for this URL: give "token-file".');
+}
+
+/** The field `alerts`, if the cluster has receivers. */
+export async function alertEntriesOf(
+  parts: FileReader,
+  clusterId: string,
+): Promise<{ alerts?: z.input<typeof alertEntries> }> {
+  const now = await storedDuties(parts, clusterId);
+  const { receivers = [], afterMs = DEFAULT_ALERT_AFTER_MS, consoleUrl } = now?.duties.alerts ?? {};
+  if (receivers.length === 0) return {};
+  const entries = receivers.map((receiver) => entryOf(receiver, now));
+  return { alerts: { after: `${afterMs / 1000}s`, 'console-url': consoleUrl, receivers: entries } };
+}
+
+function entryOf(receiver: Receiver, now: DutiesFile | null): ReceiverEntry {
+  const { name, ca } = receiver;
+  if (receiver.kind === 'mail')
+    return { name, mail: receiver.to, smtp: mailServerText(receiver), from: receiver.from, user: receiver.user, ca };
+  const url = now?.secrets[secretNameOf(receiver)];
+  const isBare = url === receiver.origin || url === `${receiver.origin}/`;
+  const { format, bearer, header } = receiver;
+  return { name, [receiver.kind]: isBare ? url : `${receiver.origin}${LEFT_OUT}`, format, bearer, header, ca };
+}

@@ -1,0 +1,101 @@
+/**
+ * Brings a cluster to its file, by other changes under one lock. Each of them can be continued, so nothing is stored
+ * here: the next plan starts from whatever was reached.
+ */
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import type { FileOrder, FilePlan } from '../../../contract/cluster-files.ts';
+import type { FailureKind } from '../../../contract/failure-kinds.ts';
+import type { Operation } from '../../../contract/model.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { advice } from '../../state/failures/pure/advice.ts';
+import { WHOLE } from '../install/cluster/rollout.ts';
+import { awaitPart, type FleetChange, type FleetStep } from '../runner/fleet-change.ts';
+import type { FileParts, FileWork, Step } from './parts.ts';
+import { type FileFacts, observeFile, showPlan } from './plan-file.ts';
+
+/** The call fails with `badClusterFile`, `refused`, `stalePlan`, `notConfirmed` or `notAgreed`, before any change. */
+export const applyFile: FleetChange<FileOrder, FileFacts, FileParts> = {
+  name: 'clusterFile',
+  observe: observeFile,
+  plan(order, facts) {
+    const { cluster, steps } = facts;
+    const shown = showPlan(facts);
+    const [first, ...more] = shown.refusals;
+    const done: Operation[] = [];
+    return {
+      kind: 'clusterCreate',
+      title: `Apply the file of ${shown.name}`,
+      cluster,
+      refusals: first === undefined ? [] : [advice(first, ...(shown.remedies ?? [])), ...more],
+      obstacle: whyNotAgreed(shown, order),
+      steps: steps.map((step, at) => {
+        const isLast = steps.slice(at + 1).every(({ isDuty }) => isDuty);
+        return rowOf(step, { number: at + 1, isLast, done });
+      }),
+      outcome({ parts }) {
+        failIfHostsAreLeft(parts, done);
+        return `${shown.name} is as the file describes it.`;
+      },
+    };
+  },
+};
+
+function whyNotAgreed(plan: FilePlan, order: FileOrder): FailureError | null {
+  const failure = (kind: FailureKind, message: string, nextStep: string) =>
+    new FailureError({ kind, message: `${message} Nothing was changed.`, nextStep });
+  const missing = plan.newHosts.map(({ name }) => name);
+  if (missing.length > 0)
+    return failure('refused', `The fleet lacks ${listed(missing)}, or a trusted key.`, 'Add the hosts first.');
+  if (plan.hash !== order.plan)
+    return failure('stalePlan', `${plan.name} or its file has changed since the plan.`, 'Plan it again.');
+  const unconfirmed = plan.deletes.filter((name) => !order.confirmNames.includes(name));
+  if (unconfirmed.length > 0) {
+    const names = listed(unconfirmed);
+    return failure('notConfirmed', `The data of ${names} would be deleted.`, `Type ${names} to confirm.`);
+  }
+  if (plan.stopsWrites && !order.acceptOutage)
+    return failure('notAgreed', 'Writes would stop for a while.', 'Accept that first.');
+  return null;
+}
+
+/** Adds the step's operations to `done`. `isLast`: no later step finishes hosts that this one leaves out. */
+function rowOf(
+  step: Step,
+  { number, isLast, done }: { number: number; isLast: boolean; done: Operation[] },
+): FleetStep<FileParts> {
+  const row = { ...WHOLE, step: `${number}. ${step.title}` };
+  return {
+    title: 'Make a change of the file',
+    rows: [row],
+    run: (work) =>
+      work.run.step(row, async (report) => {
+        const ended = await Promise.all((await step.begin(work)).map((part) => awaitPart(work, part, report)));
+        for (const part of ended) failUnlessDone(work, part, isLast);
+        done.push(...ended);
+        return { state: 'succeeded', detail: ended.map(({ outcome }) => outcome).join(' ') || null };
+      }),
+  };
+}
+
+function failUnlessDone({ parts, run }: FileWork, { state, failure, title, remedies }: Operation, isLast: boolean) {
+  if (state === 'succeeded' || isDone(parts, { failure, isLast }))
+    return run.recommend(remedies ?? (failure?.kind === 'notCleaned' ? failure.remedies : undefined));
+  run.signal.throwIfAborted();
+  const message = `It is unknown how "${title}" ended.`;
+  throw new FailureError(failure ?? { kind: 'unknownOutcome', message, nextStep: 'Apply the file again.' });
+}
+
+/** A step may leave hosts to a later one, but only an apply to that cluster finishes them. */
+function failIfHostsAreLeft({ store }: FileParts, done: readonly Operation[]): void {
+  for (const { clusterId, failure } of done.toReversed()) {
+    const isUnfinished = clusterId !== null && store.getCluster(clusterId)?.lifecycle === 'incomplete';
+    if (failure?.kind === 'hostsLeft' && isUnfinished) throw new FailureError(failure);
+  }
+}
+
+/** A host that does not answer is left to a later step, or keeps the files of a node that is out of the cluster. */
+function isDone({ store, hosts }: FileParts, { failure, isLast }: Pick<Operation, 'failure'> & { isLast: boolean }) {
+  if (failure?.kind === 'hostsLeft') return !isLast;
+  const host = store.listHosts().find(({ name }) => name === failure?.host);
+  return failure?.kind === 'notCleaned' && host !== undefined && !hosts.isReachable(host.hostId);
+}

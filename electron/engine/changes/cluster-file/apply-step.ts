@@ -1,0 +1,36 @@
+/** The step that stores a file's settings and applies the cluster's plan to its hosts. */
+import { type ClusterFile, settingEntriesOf } from '../../../contract/cluster-file-format.ts';
+import type { FileStep } from '../../../contract/cluster-files.ts';
+import { settingsChangeTo } from '../../../contract/settings.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
+import { configure } from '../clusters/cluster-acts.ts';
+import { apply } from '../clusters/provisioning.ts';
+import { beginPart, type Step } from './parts.ts';
+
+/** Such as "quota from auto to 2GiB". */
+export function settingDifferences(cluster: StoredCluster, file: ClusterFile): string[] {
+  const now = settingEntriesOf(cluster);
+  return [...settingEntriesOf(file.settings)].flatMap(([name, value]) =>
+    now.get(name) === value ? [] : [`${name} from ${now.get(name)} to ${value}`],
+  );
+}
+
+export function applyStep(
+  { file, cluster }: { file: ClusterFile; cluster: StoredCluster },
+  { title, runs, stopsWrites }: Omit<FileStep, 'quorums'>,
+): Step {
+  const { clusterId, name } = cluster;
+  return {
+    title,
+    runs,
+    stopsWrites,
+    warnings: stopsWrites ? [`Writes stop while nodes restart, because the quorum of ${name} needs all of them.`] : [],
+    async begin(work) {
+      const { parts, run } = work;
+      const settings = settingsChangeTo(file.settings.settings);
+      if (settingDifferences(parts.store.cluster(clusterId), file).length > 0)
+        await configure(parts, { clusterId, ...file.settings, settings }, run.operationId);
+      return beginPart(work, apply, { order: { clusterId } });
+    },
+  };
+}

@@ -1,0 +1,109 @@
+/** The section `backups` of a cluster file. */
+import {
+  type BackupSettings,
+  DEFAULT_KEEP,
+  locationOf,
+  USUAL_REGION,
+} from '../../../../cluster-node/contract/backups.ts';
+import {
+  type BackupChange,
+  backupChangeSchema,
+  describeBackupSettings,
+  showKeep,
+} from '../../../contract/scheduled-backups.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
+import { backupSettings, checkBackupChange, withBackups } from '../clusters/backup-settings.ts';
+import { NO_DUTIES, storedDuties, type WantedDuties } from '../install/cluster/duties.ts';
+import { canonicalJson } from '../install/plan/canonical-json.ts';
+import type { NamedFiles } from './named-files.ts';
+import { beginPart, clusterIdOf, type FileReader, type Step } from './parts.ts';
+import type { ReadFile } from './read-file.ts';
+
+interface Given {
+  readonly read: ReadFile;
+  readonly files: NamedFiles;
+  readonly cluster: StoredCluster | null;
+}
+
+/** They follow the steps that make the cluster. Throws FailureError `badClusterFile`. */
+export async function backupSteps(parts: FileReader, given: Given): Promise<Step[]> {
+  const { read, cluster } = given;
+  const { name, place } = read.file;
+  const change = await changeOf(given);
+  if (change === null) return [];
+  const before = (cluster && (await storedDuties(parts, cluster.clusterId))) ?? NO_DUTIES;
+  refuseLostLines(read, before.duties.backups);
+  const after = await checkBackupChange({ place }, change)
+    .then(() => withBackups(before, change))
+    .catch((error: unknown) => {
+      const { kind, message } = failureOf(error);
+      return read.refuse(['backups'], kind === 's3LoginNeeded' ? `${message} Give "s3-secret-file".` : message);
+    });
+  const stateOf = ({ duties, secrets }: WantedDuties) =>
+    canonicalJson({ keep: DEFAULT_KEEP, ...duties.backups, secrets });
+  if (stateOf(before) === stateOf(after)) return [];
+  const configure: Step = {
+    title: `Set the backups: ${describeBackupSettings(after.duties.backups ?? {})}`,
+    isDuty: true,
+    begin: (work) => beginPart(work, backupSettings, { order: { ...change, clusterId: clusterIdOf(work, name) } }),
+  };
+  return [configure];
+}
+
+/** A line that was lost must not switch a protection off. */
+function refuseLostLines(
+  { file: { backups }, refuse }: ReadFile,
+  { keep = DEFAULT_KEEP, recipients, store }: BackupSettings = {},
+): void {
+  if (recipients && backups?.['encrypt-to'] === undefined)
+    refuse(['backups'], 'backups are encrypted, and "encrypt-to" is missing. To end that, write "encrypt-to: []".');
+  if (store && backups?.to === undefined)
+    refuse(['backups'], `backups are sent to ${locationOf(store)}, and "to" is missing. To end that, write "to: off".`);
+  const keepsMore = (['hours', 'days', 'weeks'] as const).some((unit) => keep[unit] > DEFAULT_KEEP[unit]);
+  if (keepsMore && backups?.keep === undefined)
+    refuse(
+      ['backups'],
+      `backups are kept ${showKeep(keep)}, and "keep" is missing. To keep fewer, write "keep: ${showKeep()}".`,
+    );
+}
+
+/** null: the file has no such section. */
+async function changeOf({ read: { file, refuse }, files }: Given): Promise<BackupChange | null> {
+  if (file.backups === undefined) return null;
+  const { keep = null, 'encrypt-to': keys = [], to = 'off', ...s3 } = file.backups;
+  const change = { keep, recipients: keys.length === 0 ? null : keys };
+  if (to === 'off' || to.startsWith('/')) {
+    const [stray] = Object.keys(s3);
+    if (stray !== undefined) refuse(['backups', stray], `"${stray}" needs "to" with a URL.`);
+    return { ...change, store: to === 'off' ? null : { kind: 'folder', path: to } };
+  }
+  const ca = await files.certificates(['backups', 's3-ca'], s3['s3-ca']);
+  const secretKey = await files.secret(['backups', 's3-secret-file'], s3['s3-secret-file'], to);
+  const accessKey = s3['s3-access-key'] ?? refuse(['backups', 'to'], 'S3 needs "s3-access-key".');
+  const store = { kind: 's3', url: to, accessKey, region: s3['s3-region'] ?? USUAL_REGION, ...(ca && { ca }) } as const;
+  if (!backupChangeSchema.shape.secretKey.safeParse(secretKey).success)
+    refuse(['backups', 's3-secret-file'], 'the first line of "s3-secret-file" is too long for a key.');
+  const at = ['backups', 's3-session-token-file'];
+  const token = backupChangeSchema.shape.sessionToken.safeParse(
+    await files.secret(at, s3['s3-session-token-file'], to),
+  );
+  if (!token.success) refuse(at, 'the first line of "s3-session-token-file" is no session token.');
+  return {
+    ...change,
+    store,
+    ...(secretKey !== undefined && { secretKey }),
+    ...(token.data && { sessionToken: token.data }),
+  };
+}
+
+/** Without the secret key. */
+export function backupEntriesOf({ keep, recipients, store }: BackupSettings) {
+  return {
+    keep: showKeep(keep),
+    ...(recipients && { 'encrypt-to': recipients }),
+    ...(store && { to: locationOf(store) }),
+    ...(store?.kind === 's3' && { 's3-access-key': store.accessKey, 's3-region': store.region }),
+    ...(store?.kind === 's3' && store.ca !== undefined && { 's3-ca': store.ca }),
+  };
+}

@@ -1,0 +1,170 @@
+/** Finds a file's hosts in the fleet, and adds those that are missing. */
+import { isAbsolute, resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { type HostEntry, networkEntries } from '../../../contract/cluster-file-format.ts';
+import { networkFields, networkOf } from '../../../contract/host-network.ts';
+import { changedLabels } from '../../../contract/labels.ts';
+import type { HostAuth } from '../../../contract/login.ts';
+import type { Failure, HostAddress, HostView } from '../../../contract/model.ts';
+import { twinsOf } from '../../hosts/registry/duplicate-host.ts';
+import { expandTilde } from '../../hosts/ssh/config/tokens.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import type { StoredHost } from '../../state/store/records.ts';
+import type { FileReader } from './parts.ts';
+import type { ReadFile } from './read-file.ts';
+
+export interface FileHost {
+  readonly entry: HostEntry;
+  /**
+   * What the entry leaves out of the login is as in the fleet, or for a new host as in the SSH configuration. Labels and
+   * further addresses stay only if the entry has no address: otherwise it describes the host.
+   */
+  readonly login: HostAddress;
+  /** null: it is not in the fleet. */
+  readonly stored: StoredHost | null;
+}
+
+/** `folder`: where relative paths start. Contacts no host. Throws FailureError `badClusterFile`, SshError. */
+export async function hostsOf(parts: FileReader, read: ReadFile, folder: string | undefined): Promise<FileHost[]> {
+  const { file, refuse } = read;
+  const fleet = parts.store.listHosts().map((host) => withNodeAddress(parts, host));
+  const unnamed = fleet.filter((host) => !file.hosts.some(({ name }) => name === host.name));
+  const found: FileHost[] = [];
+  for (const [at, entry] of file.hosts.entries()) {
+    const key = entry.key === undefined ? undefined : pathOf(parts, entry.key, folder);
+    if (key === null) refuse(['hosts', at, 'key'], '"key": give a path that begins with / or ~.');
+    const auth: HostAuth | undefined = key ? { kind: 'key', path: key } : entry.login && { kind: entry.login };
+    const named = fleet.find(({ name }) => name === entry.name);
+    const asNew = loginOf(entry, auth, named ?? (await configuredLogin(parts, entry)));
+    // The fleet may know the same login by another name. Its node stays, and the host is renamed.
+    const stored = named ?? twinsOf(asNew, unnamed)[0] ?? null;
+    const login = stored === null ? asNew : loginOf(entry, auth, stored);
+    const twin = found.find((other) => twinsOf(login, [other.login]).length > 0);
+    if (twin) refuse(['hosts', at], `${entry.name} has the same address, port and user as ${twin.entry.name}.`);
+    found.push({ entry, login, stored });
+  }
+  return found;
+}
+
+/** A console that has adopted a cluster may log in at another address than the one that the host's nodes have. */
+export function withNodeAddress({ store }: FileReader, host: StoredHost): StoredHost {
+  const { peerAddress = host.address } = host;
+  const other = store
+    .listMembersOnHost(host.hostId)
+    .find(({ address, isLeaving }) => !isLeaving && address !== peerAddress);
+  return other === undefined ? host : { ...host, peerAddress: other.address };
+}
+
+/** null: it is relative, and the file's folder is not known. */
+export function pathOf(
+  { world }: Pick<FileReader, 'world'>,
+  written: string,
+  folder: string | undefined,
+): string | null {
+  const path = expandTilde(written, world);
+  return isAbsolute(path) ? path : folder === undefined ? null : resolve(folder, path);
+}
+
+async function configuredLogin({ hosts }: FileReader, entry: HostEntry): Promise<HostAddress> {
+  const { name } = entry;
+  const alias = entry.alias ?? (entry.address === undefined ? name : null);
+  const { address, port, user } = await hosts.targets.resolve(alias ?? entry.address ?? name);
+  return { name, alias, address, port, user, auth: { kind: 'default' }, via: null, transport: 'builtin' };
+}
+
+function loginOf(entry: HostEntry, auth: HostAuth | undefined, before: HostAddress): HostAddress {
+  const { name, address = before.address, port = before.port, user = before.user } = entry;
+  const { alias = before.alias, via = before.via, transport = before.transport } = entry;
+  const kept = entry.address === undefined ? before : null;
+  const network = networkFields.map((field) => [field, entry[networkEntries[field]] ?? kept?.[field]]);
+  return {
+    name,
+    address,
+    port,
+    user,
+    auth: auth ?? before.auth,
+    alias,
+    via: via === 'configured' ? null : via,
+    transport,
+    labels: changedLabels(entry.labels ?? kept?.labels, {}),
+    ...networkOf(Object.fromEntries(network)),
+  };
+}
+
+/** Returns the hosts that wait for an answer. Throws the failure of a new host that cannot be used, and removes that host. */
+export async function addHosts(parts: FileReader, wanted: readonly FileHost[]): Promise<HostView[]> {
+  const { calls, hosts } = parts;
+  const waiting: HostView[] = [];
+  // One by one, because they may share a jump host whose key is trusted on the way.
+  for (const { entry, login, stored } of wanted) {
+    // It has never been logged in to, or its key was forgotten.
+    const isOpen = stored === null || stored.facts === null || isKeyUnknown(parts, stored);
+    if (!isOpen || (stored !== null && hasOtherLogin(stored, login))) continue;
+    const { hostId } = stored ?? (await calls.hosts.add(login));
+    try {
+      if (stored !== null) await hosts.gather(hostId).catch(() => null);
+      const view = await trustGiven(parts, hosts.view(hostId), entry);
+      const { state, failure } = view.reachability;
+      if (state === 'hostKeyUnknown' || state === 'authFailed') waiting.push(view);
+      else if (failure !== null) throw new FailureError(stored === null ? ofNewHost(entry, failure) : failure);
+    } catch (error) {
+      if (stored === null) await calls.hosts.remove({ hostId });
+      throw error;
+    }
+  }
+  return waiting;
+}
+
+/** An entry that gives no way to its host may be a misspelt name of the fleet. */
+function ofNewHost({ name, address, alias }: HostEntry, failure: Failure): Failure {
+  if (failure.kind !== 'unreachable' || (address ?? alias) !== undefined) return failure;
+  return {
+    ...failure,
+    message: `${name} is not in the fleet, and the file gives no address for it. Under its name: ${failure.message}`,
+    nextStep: 'Correct the name in the file, or give the host an "address" there.',
+  };
+}
+
+export function isKeyUnknown({ hosts }: FileReader, { hostId }: StoredHost): boolean {
+  return hosts.view(hostId).reachability.state === 'hostKeyUnknown';
+}
+
+const loginFields = ['address', 'port', 'user', 'auth', 'alias', 'via', 'transport'] as const;
+
+/** The fields that a change of the host has to set. */
+export function differences(stored: HostAddress, login: HostAddress) {
+  const fields = ['name', ...loginFields, ...networkFields] as const;
+  return fields.filter((field) => !isDeepStrictEqual(stored[field], login[field]));
+}
+
+export function hasOtherLogin(stored: HostAddress, login: HostAddress): boolean {
+  return loginFields.some((field) => !isDeepStrictEqual(stored[field], login[field]));
+}
+
+/** It can be examined for a node now: the fleet has its login, its key and its addresses as the file says. */
+export function isSettled(parts: FileReader, { stored, login }: FileHost): boolean {
+  return (
+    stored !== null && !isKeyUnknown(parts, stored) && differences(stored, login).every((field) => field === 'name')
+  );
+}
+
+/** Trusts the keys of jump hosts and host as far as the entry gives them. Throws FailureError `hostKeyMismatch`. */
+async function trustGiven(parts: FileReader, host: HostView, entry: HostEntry): Promise<HostView> {
+  const { hostId, name, reachability } = host;
+  const { state, offeredKey } = reachability;
+  if (state === 'reachable' && entry.fingerprint !== undefined) return parts.hosts.trustKey(hostId, entry.fingerprint);
+  if (state !== 'hostKeyUnknown' || offeredKey === null) return host;
+  const { fingerprint, keyType, jumpHost } = offeredKey;
+  const expected = jumpHost === undefined ? [entry.fingerprint ?? []].flat() : (entry['via-fingerprints'] ?? []);
+  if (expected.length === 0) return host;
+  if (!expected.includes(fingerprint))
+    throw new FailureError({
+      kind: 'hostKeyMismatch',
+      host: name,
+      message: `The ${keyType} key of ${jumpHost === undefined ? name : `the jump host ${jumpHost}`} is ${fingerprint}, and the file says ${expected.join(' or ')}.`,
+      nextStep:
+        'Nothing was changed on any host. Check the address. If it is right, compare the key on the host itself, and correct the file.',
+    });
+  const trusted = await parts.calls.hosts.trustKey({ hostId, fingerprint });
+  return jumpHost === undefined ? trusted : trustGiven(parts, trusted, entry);
+}

@@ -1,0 +1,63 @@
+/** A file's change of a host, through the real host change, up to where the cluster would follow. */
+import { expect, it, vi } from 'vitest';
+import { ConcurrencyLimit } from '../../hosts/ssh/basics/concurrency-limit.ts';
+import { storedHostSchema } from '../../state/store/records.ts';
+import { ScriptedCluster } from '../actions/cluster-under-test.ts';
+import { nodes as members } from '../install/cluster/nodes-under-test.ts';
+import { presentFacts } from '../runner/consent.ts';
+import { fleetContext, storedExample } from '../runner/fleet-under-test.ts';
+import type { FileHost } from './file-hosts.ts';
+import { hostSteps } from './host-steps.ts';
+import type { FileParts, FileWork } from './parts.ts';
+
+vi.mock('../runner/runner.ts');
+vi.mock('../install/plan/address-fitness.ts', () => ({ addressFindings: () => [] }));
+
+const { member, host } = members[0]!;
+const { clusterId, address } = member;
+const login = { address, port: 22, user: 'ops', auth: { kind: 'agent' } };
+const stored = storedHostSchema.parse({
+  ...host,
+  ...login,
+  origin: 'operator',
+  addedAtUnixMs: 0,
+  facts: null,
+  place: null,
+});
+
+/** Moves the host under a plan that was shown in this generation. The change by which the cluster follows never runs. */
+async function move(generation: number) {
+  const { store, ...context } = fleetContext();
+  store.putHost(stored);
+  store.putCluster(storedExample);
+  store.putMember(member);
+  const nodes = new ScriptedCluster({ voters: 3 });
+  const parts = {
+    ...context,
+    store,
+    nodes,
+    resources: {},
+    calls: { hosts: { previewChange: () => ({ consents: [{ ...presentFacts(nodes.status()), generation }] }) } },
+    hostChanges: new ConcurrencyLimit(1),
+    privileges: { forget() {} },
+    keysOf: () => ({ authorityHere: () => ({ pair: {} }), issuer: () => null }),
+    hosts: {
+      get: () => stored,
+      gathered: () => null,
+      tryOut: () => ({ facts: { home: '/home/ops' } }),
+      move: (_id: string, _wanted: unknown, { also }: { also: () => void }) => also(),
+    },
+  } as unknown as FileParts;
+  const wanted = { entry: {}, stored, login: { ...stored, address: '192.0.2.99' } } as unknown as FileHost;
+  const [step] = await hostSteps(parts, [wanted], clusterId);
+  await step?.begin({ parts, asPart: {} } as FileWork);
+  return store.cluster(clusterId);
+}
+
+it('is held to the consent of the plan that was shown', async () => {
+  await expect(move(2)).rejects.toMatchObject({ failure: { kind: 'consentOutdated' } });
+});
+
+it('leaves the cluster unfinished until it has followed', async () => {
+  expect(await move(1)).toMatchObject({ lifecycle: 'incomplete', wasProvisioned: true });
+});

@@ -1,0 +1,128 @@
+/** The steps that bring a cluster's nodes to the file's hosts, ports and folders, each with its usual preview. */
+import type { ClusterFile } from '../../../contract/cluster-file-format.ts';
+import type { MembersChange } from '../../../contract/members.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import { advice, objections } from '../../state/failures/pure/advice.ts';
+import type { AssumedQuorum } from '../members/facts.ts';
+import { membersChanges, previewMembers } from '../members/members.ts';
+import { type FileHost, isSettled } from './file-hosts.ts';
+import { memberChanges, type NodeChange, type PresentNode, type WantedNode } from './member-changes.ts';
+import { beginPart, type FileReader, type Objections, type Step } from './parts.ts';
+
+interface MembersWish {
+  readonly file: ClusterFile;
+  readonly hosts: readonly FileHost[];
+  readonly status: ClusterStatus;
+  /** The quorum before the first change. */
+  readonly quorum: AssumedQuorum;
+}
+
+export function wantedNode(file: ClusterFile, { entry }: FileHost): WantedNode {
+  return {
+    host: entry.name,
+    peerPort: entry['peer-port'] ?? file['peer-port'] ?? null,
+    clientPort: entry['client-port'] ?? file['client-port'] ?? null,
+    dataFolder: entry['data-dir'] ?? file['data-dir'] ?? null,
+  };
+}
+
+export async function memberSteps(parts: FileReader, wish: MembersWish): Promise<{ steps: Step[] } & Objections> {
+  const { file, hosts, status } = wish;
+  const cluster = status.cluster.name;
+  const wanted = hosts.map((host) => wantedNode(file, host));
+  const { changes, left } = memberChanges(presentNodes(parts, wish), wanted);
+  let { quorum } = wish;
+  const steps = changes.map((change, at) => {
+    const assumed = quorum;
+    quorum = after(quorum, change, -1 - at);
+    // The preview knows the hosts only as they are now.
+    const isTouched = (host: string) => changes.slice(0, at).some((earlier) => hostsIn(earlier).includes(host));
+    const isOpen = (name: string) => hosts.some((host) => host.entry.name === name && !isSettled(parts, host));
+    const isKnown = !hostsIn(change).some((name) => isTouched(name) || isOpen(name));
+    return stepOf(parts, { change, status, assumed, isKnown });
+  });
+  const stays = ({ name: node, host, standing }: PresentNode) =>
+    standing === 'former'
+      ? advice(`The former member ${node} stays on ${host} with its data.`, { kind: 'removeNode', cluster, node })
+      : advice(`${host} does not answer, so the files of ${node} stay there.`, { kind: 'forgetHost', host });
+  return { steps: await Promise.all(steps), ...objections([], left.map(stays)) };
+}
+
+function presentNodes({ store, hosts }: FileReader, { hosts: wanted, status, quorum }: MembersWish): PresentNode[] {
+  const { clusterId } = status.cluster;
+  const members = store.listNodes(clusterId);
+  return members
+    .toSorted((a, b) => a.memberSlot - b.memberSlot)
+    .map(({ nodeId, name, memberSlot, hostId, peerPort, clientPort, dataFolder, moving, former }) => ({
+      nodeId,
+      name,
+      memberSlot,
+      peerPort,
+      clientPort,
+      dataFolder,
+      moving,
+      host: wanted.find(({ stored }) => stored?.hostId === hostId)?.entry.name ?? hosts.get(hostId).name,
+      standing: former ? 'former' : (status.members.find((one) => one.nodeId === nodeId)?.standing ?? 'removed'),
+      works: quorum.working.includes(memberSlot),
+      isReachable: hosts.isReachable(hostId),
+    }));
+}
+
+function hostsIn(change: NodeChange): string[] {
+  return [...('node' in change ? [change.node.host] : []), ...('coming' in change ? [change.coming.host] : [])];
+}
+
+/** `slot`: stands for a new node. */
+function after({ voters, working }: AssumedQuorum, change: NodeChange, slot: number): AssumedQuorum {
+  if (change.kind === 'move') return { voters, working };
+  const changed = (slots: readonly number[]) => [
+    ...slots.filter((one) => change.kind === 'add' || one !== change.node.memberSlot),
+    ...(change.kind === 'remove' ? [] : [slot]),
+  ];
+  return { voters: changed(voters), working: changed(working) };
+}
+
+async function stepOf(
+  parts: FileReader,
+  at: { change: NodeChange; status: ClusterStatus; assumed: AssumedQuorum; isKnown: boolean },
+): Promise<Step> {
+  const { change, status, assumed, isKnown } = at;
+  const { store } = parts;
+  const deletes = change.kind === 'remove' || change.kind === 'replace' ? change.node.name : null;
+  const asked = (): MembersChange => {
+    const coming = 'coming' in change ? change.coming.host : null;
+    const named = store.listHosts().find(({ name }) => name === coming);
+    return membersChangeOf(change, status.cluster.clusterId, named?.hostId ?? '');
+  };
+  const isNamed = !('coming' in change) || store.listHosts().some(({ name }) => name === change.coming.host);
+  const preview = isKnown && isNamed ? await previewMembers(parts, { ...asked(), assumed }) : null;
+  const stopsWrites = preview?.stopsWrites ?? (change.kind === 'move' && assumed.voters.length < 3);
+  return {
+    ...preview,
+    title: titleOf(change),
+    stopsWrites,
+    ...(deletes !== null && { deletes }),
+    begin: (work) =>
+      beginPart(work, membersChanges[change.kind], { order: asked(), confirmName: deletes, acceptOutage: stopsWrites }),
+  };
+}
+
+function membersChangeOf(change: NodeChange, clusterId: string, hostId: string): MembersChange {
+  if (change.kind === 'remove') return { kind: 'remove', clusterId, nodeId: change.node.nodeId };
+  if (change.kind === 'move')
+    return { kind: 'move', clusterId, nodeId: change.node.nodeId, dataFolder: change.dataFolder };
+  const { peerPort, clientPort, dataFolder } = change.coming;
+  const node = { clusterId, hostId, peerPort, clientPort, dataFolder };
+  return change.kind === 'add' ? { kind: 'add', ...node } : { kind: 'replace', nodeId: change.node.nodeId, ...node };
+}
+
+function titleOf(change: NodeChange): string {
+  if (change.kind === 'add') return `Add a node on ${change.coming.host}`;
+  const { name, host, peerPort, clientPort } = change.node;
+  if (change.kind === 'remove') return `Remove ${name} on ${host}`;
+  if (change.kind === 'move')
+    return `Move the data of ${name} on ${host} to ${change.dataFolder ?? 'the standard folder'}`;
+  const { coming } = change;
+  if (coming.host !== host) return `Replace ${name} on ${host} by a node on ${coming.host}`;
+  return `Replace ${name} on ${host} by a node with peer-port ${coming.peerPort ?? peerPort} and client-port ${coming.clientPort ?? clientPort}`;
+}

@@ -1,0 +1,50 @@
+/** Reads the files that a cluster file names, and notes for the plan where each secret goes. */
+import { CERTIFICATE_FILE_BYTES, certificateFileText } from '../../../contract/cas.ts';
+import type { SecretFile } from '../../../contract/cluster-files.ts';
+import { decodeText, SECRET_FILE_BYTES } from '../../../contract/text-file.ts';
+import { readCertificates } from '../../state/certificates/ca-files.ts';
+import { readSmallFile } from '../../state/computer/small-file.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+import { pathOf } from './file-hosts.ts';
+import type { FileParts } from './parts.ts';
+import { nameOf, type Path, type ReadFile } from './read-file.ts';
+
+/** `at`: the entry. `written`: its value; without one, the result is undefined. Throws FailureError `badClusterFile`. */
+export interface NamedFiles {
+  /** The file's first line. `goesTo`: the server that it is for, without any secret. */
+  secret(at: Path, written: string | undefined, goesTo: string): Promise<string | undefined>;
+  /** As PEM. `written` is a path, or PEM itself. */
+  certificates(at: Path, written: string | undefined): Promise<string | undefined>;
+  /** Those that `secret` has read so far. */
+  readonly secretFiles: SecretFile[];
+}
+
+/** `folder`: where relative paths start. Without it, they are refused. */
+export function namedFiles(parts: Pick<FileParts, 'world'>, { refuse }: ReadFile, folder?: string): NamedFiles {
+  const secretFiles: SecretFile[] = [];
+  const read = async (at: Path, written: string, maxBytes: number) => {
+    const path = pathOf(parts, written, folder) ?? refuse(at, `${nameOf(at)}: give a path that begins with / or ~.`);
+    const bytes = await readSmallFile(path, maxBytes).catch(({ message }: Error) =>
+      refuse(at, `the file of ${nameOf(at)} cannot be read: ${message}.`),
+    );
+    return { path, bytes };
+  };
+  return {
+    secretFiles,
+    async secret(at, written, goesTo) {
+      if (written === undefined) return undefined;
+      const { path, bytes } = await read(at, written, SECRET_FILE_BYTES);
+      secretFiles.push({ path, goesTo });
+      return decodeText(bytes).split('\n')[0] || refuse(at, `the first line in the file of ${nameOf(at)} is empty.`);
+    },
+    async certificates(at, written) {
+      if (written === undefined || written.includes('-----BEGIN')) return written;
+      const { bytes } = await read(at, written, CERTIFICATE_FILE_BYTES);
+      const found = await readCertificates([certificateFileText(bytes)]).catch((error: unknown) => {
+        const { message, nextStep } = failureOf(error);
+        return refuse(at, `${nameOf(at)}: ${message} ${nextStep}`);
+      });
+      return found.join('');
+    },
+  };
+}

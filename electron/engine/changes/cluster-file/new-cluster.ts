@@ -1,0 +1,73 @@
+/** The step that creates a file's cluster. */
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import type { ClusterFile } from '../../../contract/cluster-file-format.ts';
+import { settingsChangeTo } from '../../../contract/settings.ts';
+import { type Advice, advice, objections } from '../../state/failures/pure/advice.ts';
+import { create } from '../clusters/new-cluster.ts';
+import type { ClusterRequest } from '../install/cluster/planning.ts';
+import type { FileHost } from './file-hosts.ts';
+import { wantedNode } from './member-steps.ts';
+import { beginPart, type FileReader, type FileWork, type Steps } from './parts.ts';
+
+/** `isKnown`: the fleet has all hosts as the file describes them, so they can be examined. */
+export async function creation(
+  { calls, store, hosts: known }: FileReader,
+  {
+    file,
+    hosts,
+    clientCas,
+    isKnown,
+  }: { file: ClusterFile; hosts: readonly FileHost[]; clientCas: string[]; isKnown: boolean },
+): Promise<Steps> {
+  const request = () => {
+    const fleet = new Map(store.listHosts().map(({ name, hostId }) => [name, hostId]));
+    const nodes = hosts.map((host) => ({
+      hostId: host.stored?.hostId ?? fleet.get(host.entry.name) ?? '',
+      ...wantedNode(file, host),
+    }));
+    const { settings, ...timeouts } = file.settings;
+    return {
+      name: file.name,
+      place: file.place,
+      hostIds: nodes.map(({ hostId }) => hostId),
+      peerPort: null,
+      clientPort: null,
+      ports: Object.fromEntries(nodes.map(({ hostId, peerPort, clientPort }) => [hostId, { peerPort, clientPort }])),
+      dataFolders: Object.fromEntries(
+        nodes.flatMap(({ hostId, dataFolder }) => (dataFolder ? [[hostId, dataFolder]] : [])),
+      ),
+      ca: file.ca,
+      clientCas,
+      timeouts,
+      settings: settingsChangeTo(settings),
+    } satisfies ClusterRequest;
+  };
+  const onHosts = isKnown ? await calls.clusters.plan(request()) : null;
+  const begin = (work: FileWork) => beginPart(work, create, { order: request() });
+  const title = `Create ${file.name} on ${listed(hosts.map(({ entry }) => entry.name))}`;
+  const seen = (onHosts?.refusals.length ? onHosts.members : []).map((member) => ({
+    ...member,
+    listeners:
+      store.listMembersOnHost(member.hostId).length > 0 ? [] : (known.gathered(member.hostId)?.listeners ?? []),
+  }));
+  return {
+    steps: [
+      { title, runs: isKnown ? (onHosts?.runs ?? []) : ['check the hosts, and change none unless all are fit'], begin },
+    ],
+    onHosts,
+    objections: onHosts === null ? [] : [objections(mayRunAlready(file.name, seen), []), onHosts],
+  };
+}
+
+/** The usual advice for a port in use is to stop what listens there. On a new console, that may be the file's own cluster. */
+export function mayRunAlready(
+  cluster: string,
+  nodes: readonly { host: string; peerPort: number; clientPort: number; listeners: readonly { port: number }[] }[],
+): Advice[] {
+  const taken = nodes.find(({ peerPort, clientPort, listeners }) =>
+    [peerPort, clientPort].every((wanted) => listeners.some(({ port }) => port === wanted)),
+  );
+  if (taken === undefined) return [];
+  const text = `This console does not know ${cluster}. If it already runs on ${taken.host}, do not stop it: take it over.`;
+  return [advice(text, { kind: 'adoptCluster', host: taken.host })];
+}

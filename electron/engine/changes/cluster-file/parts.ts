@@ -1,0 +1,66 @@
+/** What plans of a cluster file are made with, and of. */
+import type { ContractRouterClient } from '@orpc/contract';
+import type { FileStep } from '../../../contract/cluster-files.ts';
+import type { ClusterPlan } from '../../../contract/clusters.ts';
+import type { Contract } from '../../../contract/contract.ts';
+import type { Operation } from '../../../contract/model.ts';
+import type { Remedy } from '../../../contract/remedies.ts';
+import type { ConfigWorld } from '../../hosts/ssh/config/world.ts';
+import type { HostChangeParts } from '../host-address/host-change.ts';
+import type { ProvisioningParts } from '../install/cluster/rollout.ts';
+import type { Request } from '../runner/admission.ts';
+import type { Change, Looking } from '../runner/change.ts';
+import type { FleetWork } from '../runner/fleet-change.ts';
+import { beginChange } from '../runner/runner.ts';
+
+export interface FileParts extends HostChangeParts {
+  /** The calls that begin no operation. They also check their input. */
+  readonly calls: ContractRouterClient<{
+    hosts: Pick<Contract['hosts'], 'add' | 'remove' | 'trustKey' | 'label' | 'previewChange'>;
+    cas: Pick<Contract['cas'], 'list' | 'ofCluster' | 'preview'>;
+    clusters: Pick<Contract['clusters'], 'plan'>;
+  }>;
+  readonly world: ConfigWorld;
+}
+
+export type FileReader = Looking<FileParts>;
+export type FileWork = FleetWork<FileParts>;
+
+/** Begins the change that a command would begin, so the same guards hold, but under the file's lock. */
+export async function beginPart<Order, Facts>(
+  { parts, asPart }: FileWork,
+  change: Change<Order, Facts, ProvisioningParts>,
+  request: Request<Order>,
+): Promise<Operation[]> {
+  return [await beginChange(parts, change, { ...request, ...asPart })];
+}
+
+/** An earlier step may have created the cluster, after the plan was made. "": there is none. */
+export function clusterIdOf({ parts }: FileWork, name: string): string {
+  return parts.store.listClusters().find((cluster) => cluster.name === name)?.clusterId ?? '';
+}
+
+export interface Objections {
+  readonly refusals?: readonly string[];
+  readonly warnings?: readonly string[];
+  readonly remedies?: readonly Remedy[] | undefined;
+}
+
+/** One change on the way to the file's state. */
+export interface Step extends Partial<FileStep>, Objections {
+  readonly title: string;
+  /** Name of the node that it deletes. */
+  readonly deletes?: string;
+  /** It changes only duties, so it finishes nothing that an earlier step has left. */
+  readonly isDuty?: boolean;
+  /** Makes the change, and returns the operations that it has started. */
+  readonly begin: (work: FileWork) => Promise<readonly Operation[]>;
+}
+
+export interface Steps {
+  readonly steps: readonly Step[];
+  /** null: the hosts were not examined, or need no change. */
+  readonly onHosts: ClusterPlan | null;
+  /** Beside those of the steps. */
+  readonly objections: readonly Objections[];
+}

@@ -1,0 +1,113 @@
+/** Plans the way from the present state, whichever it is, to what a file says. Changes nothing. */
+import { createHash } from 'node:crypto';
+import type { ClusterFile } from '../../../contract/cluster-file-format.ts';
+import type { FilePlan, GivenFile } from '../../../contract/cluster-files.ts';
+import { emptySite } from '../../monitoring/status/leader-site.ts';
+import { plannedSurvival, risksIn } from '../../monitoring/status/survival.ts';
+import { remediesOf } from '../../state/failures/pure/advice.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
+import { canonicalJson } from '../install/plan/canonical-json.ts';
+import { alertSteps } from './alert-steps.ts';
+import { backupSteps } from './backup-steps.ts';
+import { caSteps, clientCasOf } from './ca-steps.ts';
+import { hasOtherLogin, hostsOf, isKeyUnknown, isSettled } from './file-hosts.ts';
+import { hasOtherLabels, hostSteps, meetHosts } from './host-steps.ts';
+import { namedFiles } from './named-files.ts';
+import { creation } from './new-cluster.ts';
+import type { FileReader, Objections, Steps } from './parts.ts';
+import { changes } from './present-cluster.ts';
+import { proxySteps } from './proxy-steps.ts';
+import { readClusterFile } from './read-file.ts';
+
+export interface FileFacts extends Steps, Pick<FilePlan, 'newHosts' | 'survival' | 'secretFiles'> {
+  readonly file: ClusterFile;
+  readonly clientCas: readonly string[];
+  /** null: it does not exist yet. */
+  readonly cluster: StoredCluster | null;
+}
+
+/** Previews the change of each step. Throws FailureError `badClusterFile`. */
+export async function observeFile(parts: FileReader, given: GivenFile): Promise<FileFacts> {
+  const read = readClusterFile(given.text, given.source);
+  const { file } = read;
+  const hosts = await hostsOf(parts, read, given.folder);
+  const cluster = parts.store.listClusters().find(({ name }) => name === file.name) ?? null;
+  const files = namedFiles(parts, read, given.folder);
+  const clientCas = await clientCasOf(parts, read, { files, cluster });
+  const met = await meetHosts(parts, hosts);
+  const ofHosts = await hostSteps(parts, hosts, cluster?.clusterId);
+  const missing = hosts.filter(
+    ({ stored, login }) => stored === null || (isKeyUnknown(parts, stored) && !hasOtherLogin(stored, login)),
+  );
+  const ofCluster = await (cluster === null
+    ? creation(parts, {
+        file,
+        hosts,
+        clientCas,
+        isKnown: hosts.every((host) => isSettled(parts, host) && !hasOtherLabels(host)),
+      })
+    : changes(parts, { file, hosts, cluster }));
+  const ofCas = await caSteps(parts, { file, hosts, cluster, clientCas });
+  const ofProxy = await proxySteps(parts, { read, files, cluster });
+  const ofAlerts = await alertSteps(parts, { read, files, cluster });
+  const ofBackups = await backupSteps(parts, { read, files, cluster });
+  const steps = [...ofHosts, ...ofCluster.steps, ...ofCas.steps, ...ofProxy, ...ofAlerts, ...ofBackups];
+  const logins = hosts.map(({ login }) => login);
+  const survival = plannedSurvival(logins);
+  const noSite = emptySite(file.settings.settings.leaderSite, logins);
+  const placing = cluster === null ? { refusals: noSite } : { warnings: noSite };
+  const objections: Objections[] = [
+    ...met,
+    ...steps,
+    ...ofCluster.objections,
+    ofCas,
+    placing,
+    { warnings: risksIn(survival) },
+  ];
+  const newHosts = missing.map(({ entry, login: { name, user, address, port, via } }) => ({
+    name,
+    login: `${user}@${address}, port ${port}${via === null ? '' : `, via ${via}`}`,
+    fingerprint: entry.fingerprint ?? null,
+  }));
+  const { secretFiles } = files;
+  return { file, clientCas, secretFiles, cluster, newHosts, steps, onHosts: ofCluster.onHosts, survival, objections };
+}
+
+/** Pure. */
+export function showPlan(facts: FileFacts): FilePlan {
+  const { file, clientCas, cluster, newHosts, steps, onHosts, survival, objections } = facts;
+  const refusals = [...new Set(objections.flatMap((one) => one.refusals ?? []))];
+  const shown = {
+    name: file.name,
+    clusterId: cluster?.clusterId ?? null,
+    deletes: steps.flatMap(({ deletes }) => deletes ?? []),
+    stopsWrites: steps.some(({ stopsWrites }) => stopsWrites),
+  };
+  // The plan of a new cluster has ids and free ports that are drawn anew.
+  const agreed = {
+    ...shown,
+    file,
+    clientCas,
+    titles: steps.map(({ title }) => title),
+    outages: steps.map(({ stopsWrites = false }) => stopsWrites),
+    generation: cluster?.generation?.number,
+    onHosts: cluster && onHosts?.hash,
+  };
+  return {
+    ...shown,
+    newHosts,
+    steps: steps.map(({ title, runs = [], quorums = [], stopsWrites = false }) => ({
+      title,
+      runs,
+      quorums,
+      stopsWrites,
+    })),
+    secretFiles: facts.secretFiles,
+    onHosts,
+    survival,
+    refusals,
+    warnings: [...new Set(objections.flatMap((one) => one.warnings ?? []))],
+    ...remediesOf(objections),
+    hash: refusals.length > 0 ? null : createHash('sha256').update(canonicalJson(agreed)).digest('hex').slice(0, 16),
+  };
+}

@@ -1,0 +1,183 @@
+/** The steps that bring an existing cluster to its file: changes of members, and an apply for everything else. */
+import type { ClusterFile } from '../../../contract/cluster-file-format.ts';
+import type { ClusterPlan } from '../../../contract/clusters.ts';
+import { labelOf } from '../../../contract/labels.ts';
+import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
+import { lacksItsData } from '../../monitoring/status/lost-quorum.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import { orderBeforeApply, unfinishedGeneration } from '../../monitoring/status/unfinished-order.ts';
+import { hasUnrecordedMembers, sayUnmanaged } from '../../monitoring/status/unmanaged.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+import { type Advice, advice, failureAsAdvice, objections } from '../../state/failures/pure/advice.ts';
+import { reconfigured, type StoredCluster } from '../../state/store/records.ts';
+import { observeStored, planApply, previewApply } from '../clusters/provisioning.ts';
+import { runsOf } from '../runner/admission.ts';
+import { conflictRefusals } from '../runner/conflicts.ts';
+import { follow, isHeardSince } from '../runner/follow.ts';
+import { applyStep, settingDifferences } from './apply-step.ts';
+import { type FileHost, isSettled } from './file-hosts.ts';
+import { hasOtherLabels } from './host-steps.ts';
+import { memberSteps, wantedNode } from './member-steps.ts';
+import type { FileReader, Objections, Steps } from './parts.ts';
+
+/** An engine that has just started needs this long for the first samples of a slow host. */
+const HEARD_WITHIN_MS = 15_000;
+
+interface Wish {
+  readonly file: ClusterFile;
+  readonly hosts: readonly FileHost[];
+  readonly cluster: StoredCluster;
+}
+
+/** A member, and its host in the file. `answers`: now, or presumably once its host is changed. */
+type Placed = MemberStatus & { readonly host: FileHost | undefined; readonly answers: boolean };
+
+export async function changes(parts: FileReader, wish: Wish): Promise<Steps> {
+  const { file, hosts, cluster } = wish;
+  const refusals = unchangeable(parts, wish);
+  if (refusals.length > 0) return { steps: [], onHosts: null, objections: [objections(refusals, [])] };
+  const status = await heard(parts, cluster);
+  const placed = status.members.map((member): Placed => {
+    const host = hosts.find(({ stored }) => stored?.hostId === member.hostId);
+    const answers = parts.hosts.isReachable(member.hostId) || (host !== undefined && !isSettled(parts, host));
+    return { ...member, host, answers };
+  });
+  // Only a quorum changes members. An apply starts the nodes, and finishes a creation or a restore.
+  const needsStart = isServing(status) !== true || unfinishedGeneration(cluster) !== null;
+  const started = placed.filter((one) => one.standing === 'voter' && one.answers && !lacksItsData(status, one));
+  const working = needsStart ? started.map(({ memberSlot }) => memberSlot) : status.working;
+  const members = await memberSteps(parts, { file, hosts, status, quorum: { voters: status.voters, working } });
+  const looked = await lookAtHosts(parts, wish, { placed, needsStart });
+
+  const differences = settingDifferences(cluster, file);
+  const isOwed = differences.length > 0 || isUnfinished(status);
+  const away = placed.filter(({ host, answers }) => host !== undefined && !answers);
+  const isRelabelled = placed.some(({ host }) => host !== undefined && hasOtherLabels(host));
+  const isNeeded = isOwed || (looked?.changes ?? 0) > 0 || ((looked === null || isRelabelled) && away.length === 0);
+  // A new node joins with the present settings.
+  const isForeseen =
+    looked !== null &&
+    (differences.length === 0 || members.steps.length === 0) &&
+    !placed.some(({ host }) => changesLeaderSite(file, host));
+  const runs = (isForeseen && looked.runs) || runsOf(planApply({}, observeStored(parts, cluster.clusterId)));
+  const stopsWrites = (!isForeseen || hasRestarts(looked)) && !needsStart && hosts.length < 3;
+  const apply = (title: string) => applyStep(wish, { title, runs, stopsWrites });
+  const title = differences.length > 0 ? `Change ${differences.join(', ')}` : 'Apply the pending changes to the hosts';
+  const steps =
+    needsStart && members.steps.length > 0
+      ? [apply(title), ...members.steps, apply('Apply what is left to the hosts')]
+      : [...members.steps, ...(isNeeded ? [apply(title)] : [])];
+
+  // What stands in the way of an apply does not hold up the changes that need none.
+  const mayWait = !isNeeded && !needsStart && (members.steps.length > 0 || isRelabelled);
+  const others: Objections[] = [
+    members,
+    objections(looked === null && isOwed ? away.flatMap((one) => whyAway(parts, one)) : [], sayUnmanaged(status)),
+    mayWait && looked?.refusals.length ? { warnings: looked.refusals, remedies: looked.remedies } : (looked ?? {}),
+    looked?.refusals.length && needsStart && cluster.lifecycle === 'incomplete' ? startOver(cluster) : {},
+  ];
+  return { steps, onHosts: looked?.changes ? looked : null, objections: others };
+}
+
+function unchangeable({ operations, store, nodes }: FileReader, { file, hosts, cluster }: Wish): Advice[] {
+  const { name, clusterId, place } = cluster;
+  const conflicts = conflictRefusals(operations, { cluster });
+  if (conflicts.length > 0) return conflicts;
+  const unfinished = orderBeforeApply(nodes.status(clusterId));
+  if (unfinished !== null) return [unfinished];
+  const otherPlace = `"place" cannot change: ${name} has ${place}, and the file says ${file.place}. Restore a backup as a new cluster instead.`;
+  const refusals = file.place === place ? [] : [advice(otherPlace, { kind: 'restoreBackup' })];
+  const [[node, second], [host, other]] = [store.listMembers(clusterId), hosts];
+  if (node === undefined || host?.stored?.hostId !== node.hostId || second || other) return refusals;
+  // Other ports need a new node, which would have nobody to get the data from.
+  const wanted = wantedNode(file, host);
+  const ports = [
+    ['peer-port', node.peerPort, wanted.peerPort],
+    ['client-port', node.clientPort, wanted.clientPort],
+  ] as const;
+  const differing = ports.filter(([, is, asked]) => (asked ?? is) !== is);
+  return [
+    ...refusals,
+    ...differing.map(
+      ([key, is]) =>
+        `"${key}" cannot change while ${node.name} is the only node: it has ${is}. Add a second host with it.`,
+    ),
+  ];
+}
+
+/** The status after the hosts that answer have reported their nodes. */
+async function heard({ nodes, hosts, store }: FileReader, cluster: StoredCluster): Promise<ClusterStatus> {
+  const { clusterId, lifecycle } = cluster;
+  const unasked = store
+    .listNodes(clusterId)
+    .filter(({ hostId }) => hosts.view(hostId).reachability.failure === null && !hosts.isReachable(hostId));
+  await Promise.allSettled(unasked.map(({ hostId }) => hosts.gather(hostId, undefined, { again: true })));
+  const { nowUnixMs } = nodes.status(clusterId);
+  // Nodes that were never installed do not report.
+  const timeoutMs = lifecycle === 'provisioned' ? HEARD_WITHIN_MS : limitMs.reports;
+  await follow(nodes, { clusterId, timeoutMs, signal: new AbortController().signal }, (now) => {
+    const members = now.members.filter(({ hostId, standing }) => hosts.isReachable(hostId) && standing === 'voter');
+    return isHeardSince({ ...now, members }, nowUnixMs) || null;
+  });
+  return nodes.status(clusterId);
+}
+
+/** The plan of the hosts with the file's settings. null: it would object to what earlier steps clear away. */
+async function lookAtHosts(
+  parts: FileReader,
+  { file, hosts: wanted, cluster }: Wish,
+  { placed, needsStart }: { placed: readonly Placed[]; needsStart: boolean },
+): Promise<ClusterPlan | null> {
+  const isChanging = ({ host }: Placed) => host !== undefined && !isSettled(parts, host);
+  const isInTheWay = ({ standing, moving, host, answers }: Placed) =>
+    standing !== 'voter' || moving || !(host || answers);
+  if (placed.some(isChanging) || (!needsStart && placed.some(isInTheWay))) return null;
+  const plan = await previewApply(
+    parts,
+    reconfigured(cluster, file.settings),
+    wanted.map(({ login }) => login),
+  );
+  if (needsStart) return plan;
+  const staying = ({ hostId }: { hostId: string }) => placed.some((one) => one.hostId === hostId && one.host);
+  const hosts = plan.hosts.filter(staying);
+  const changes = hosts.flatMap(({ steps }) => steps).length;
+  // An abandoned node is no member, and only an apply takes it out while its host does not answer.
+  const abandoned = parts.store.listLeaving(cluster.clusterId).filter(({ isAbandoned }) => isAbandoned).length;
+  return {
+    ...plan,
+    hosts,
+    members: plan.members.filter(staying),
+    changes: plan.hash === null ? 0 : changes + abandoned,
+  };
+}
+
+function isUnfinished(status: ClusterStatus): boolean {
+  const { lifecycle, lastApplied } = status.cluster;
+  return lifecycle !== 'provisioned' || lastApplied !== undefined || hasUnrecordedMembers(status);
+}
+
+function hasRestarts({ hosts }: ClusterPlan): boolean {
+  return hosts.some(({ steps }) => steps.some(({ change }) => change === 'restart'));
+}
+
+/** A node's configuration says whether it is in the leader's site. */
+function changesLeaderSite({ settings: { settings } }: ClusterFile, host: FileHost | undefined): boolean {
+  if (settings.leaderSite === undefined || !host?.stored) return false;
+  return (
+    (labelOf(host.stored, 'site') === settings.leaderSite) !== (labelOf(host.login, 'site') === settings.leaderSite)
+  );
+}
+
+function whyAway({ hosts }: FileReader, { hostId }: Placed): Advice[] {
+  const { name, reachability } = hosts.view(hostId);
+  const why = reachability.failure === null ? [] : [failureAsAdvice(reachability.failure)];
+  return [
+    `The changes need every host, and ${name} does not answer. Bring it back, or take it out of the file.`,
+    ...why,
+  ];
+}
+
+function startOver({ name }: StoredCluster): Objections {
+  const text = `If ${name} has never served, destroy it and apply the file again.`;
+  return objections([advice(text, { kind: 'destroyCluster', cluster: name })], []);
+}

@@ -1,0 +1,104 @@
+import { expect, it } from 'vitest';
+import { clusterFileJsonSchema, settingEntriesOf } from '../../../contract/cluster-file-format.ts';
+import { newClusterSettings, settingNames } from '../../../contract/settings.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+import { readClusterFile } from './read-file.ts';
+
+const read = (text: string) => readClusterFile(text, 'f.yaml').file;
+const KEY = `SHA256:${'A'.repeat(43)}`;
+
+function refusal(text: string) {
+  try {
+    return read(text);
+  } catch (error) {
+    const { kind, message, line } = failureOf(error);
+    return kind === 'badClusterFile' && message.includes(`line ${line}:`) ? message : kind;
+  }
+}
+
+it('gives the defaults of a new cluster for what is left out', () => {
+  expect(read('name: orders\nhosts: [db1, 007]')).toEqual({
+    name: 'orders',
+    place: 'home',
+    hosts: [{ name: 'db1' }, { name: '007' }],
+    settings: { heartbeatMs: 50, electionTimeoutMs: 300, settings: newClusterSettings },
+  });
+});
+
+it('reads words as people write them, with anchors and merges', () => {
+  const file = read(`Name: orders
+Place: System
+data_dir: /srv/synod/
+hosts:
+  - &first {name: db1, user: ops, port: "2222", via: [gate, ops@inner], labels: {Rack: 01}}
+  - <<: *first
+    name: db2
+    peerAddress: "[fd00::2]"
+    via-fingerprints: 256 ${KEY} root@gate (ED25519)
+settings:
+  election timeout: 1.5 s
+  auto-compaction: off
+  quota: 2 GiB
+  tls-san: [LB.example.com, 10.0.0.9]
+`);
+  const login = { user: 'ops', port: 2222, via: 'gate,ops@inner', labels: { rack: '01' } };
+  expect(file).toMatchObject({ place: 'system', 'data-dir': '/srv/synod' });
+  expect(file.hosts).toEqual([
+    { name: 'db1', ...login },
+    { name: 'db2', ...login, 'peer-address': 'fd00::2', 'via-fingerprints': [KEY] },
+  ]);
+  expect(file.settings.electionTimeoutMs).toBe(1500);
+  expect(file.settings.settings).toMatchObject({ quotaBytes: 2 ** 31, tlsSans: ['10.0.0.9', 'lb.example.com'] });
+  expect(file.settings.settings).not.toHaveProperty('autoCompaction');
+});
+
+it('reads every setting as it is written, and the JSON schema has each', () => {
+  const { settings } = read('name: a\nhosts: a\nsettings: {quota: 100MB, listen-metrics: "[::]:2381", heartbeat: 70}');
+  const entries = Object.fromEntries(settingEntriesOf(settings));
+  expect(Object.keys(entries)).toHaveLength(settingNames.length + 2);
+  expect(read(JSON.stringify({ name: 'a', hosts: ['a'], settings: entries })).settings).toEqual(settings);
+  const properties = Object.fromEntries(
+    Object.keys(entries).map((name) => [name, { description: expect.any(String) }]),
+  );
+  expect(clusterFileJsonSchema()).toMatchObject({
+    required: ['name', 'hosts'],
+    properties: { settings: { properties, additionalProperties: false } },
+  });
+});
+
+it.each([
+  ['', 'line 1: a cluster file has the entries name and hosts'],
+  ['```yaml\nname: a\n```', 'line 1: remove the ```'],
+  ['hosts: [a]', 'line 1: "name" is missing.'],
+  ['name: a\nhosts: []', 'line 2: "hosts": give at least one host.'],
+  ['name: a\nhosts:\n  - a\n  - Db_2', 'line 4: "hosts": use lower-case letters'],
+  ['name: a\nhosts:\n  - a\n  - name: a', 'line 4: "hosts": a is listed twice'],
+  ['name: a\nhosts:\n  - a\n  - address: b', 'line 4: "name" is missing.'],
+  ['name: a\nhosts:\n  - name: a\n    port: ssh', 'line 4: "port": give a port from 1 to 65535.'],
+  ['name: a\nhosts:\n  - name: a\n    address: 10.0.0.010', 'line 4: "address": write 10.0.0.10 instead'],
+  ['name: a\nhosts:\n  - name: a\n    user:', 'line 4: "user" has no value.'],
+  ['name: a\nhosts:\n  - name: a\n    key: k\n    login: agent', 'line 5: "login": give either "key" or "login".'],
+  ['name: a\nhosts:\n  - name: a\n    labels: {rack: r 1}', 'line 4: "labels": rack has a space or a comma.'],
+  ['name: a\nhosts:\n  - name: a\n    fingerprint: abc', 'line 4: "fingerprint": Give "SHA256:"'],
+  ['name: a\nhosts:\n  a: {}', 'line 2: "hosts" takes a list'],
+  ['name: a\nhosts: a\nplace: opt', 'line 3: "opt" is not known here. Known: home, system.'],
+  ['name: a\nhosts: a\npeer-port: 1\npeer_port: 2', 'line 4: "peer-port" is given twice.'],
+  ['name: a\nhosts: a\nsettings:\n  quota: 1,5 GiB', 'line 4: "quota": a comma may mark decimals'],
+  ['name: a\nhosts: a\nsettings:\n  heartbeat: 1s', 'line 4: "heartbeat": the election timeout (300 ms) must be'],
+  ['name: a\nhosts: a\n---\nname: b', 'line 3: a file holds one cluster.'],
+])('names line and cause: %j', (text, message) => expect(refusal(text)).toContain(`f.yaml, ${message}`));
+
+it('refuses a password without repeating it', () => {
+  const message = refusal('name: a\nhosts:\n  - name: a\n    password: hunter2');
+  expect(message).toContain('line 4: "password" is not known here');
+  expect(message).not.toContain('hunter2');
+});
+
+it.each(['|', '>-'])('refuses a private key in place of its path without repeating it: %s', (style) => {
+  const text = `name: a\nhosts:\n- name: a\n  key: ${style}\n    -----BEGIN OPENSSH PRIVATE KEY-----\n    hunter2`;
+  expect(refusal(text)).toBe('f.yaml, line 4: "key": give the path of the key, not the key itself.');
+});
+
+it('takes an empty list of further names as none', () => {
+  expect(read('name: a\nhosts: a\nsettings: {tls-san: []}')).toEqual(read('name: a\nhosts: a'));
+});

@@ -1,0 +1,98 @@
+/** Writes a cluster's wanted state as a file, from which a console without its hosts can create it again. */
+import { normalize, sep } from 'node:path';
+import { Document } from 'yaml';
+import type * as z from 'zod';
+import {
+  type clusterFileSchema,
+  type HostEntry,
+  networkEntries,
+  settingEntriesOf,
+} from '../../../contract/cluster-file-format.ts';
+import { networkFields } from '../../../contract/host-network.ts';
+import { fingerprintOf, type KnownHostLine } from '../../hosts/ssh/basics/known-hosts.ts';
+import type { StoredHost, StoredMember } from '../../state/store/records.ts';
+import { alertEntriesOf } from './alert-steps.ts';
+import { backupEntriesOf } from './backup-steps.ts';
+import { withNodeAddress } from './file-hosts.ts';
+import type { FileReader } from './parts.ts';
+
+type NodeEntries = Pick<HostEntry, 'peer-port' | 'client-port' | 'data-dir'>;
+
+/** Throws FailureError `notFound`. */
+export async function writeFile(parts: FileReader, clusterId: string): Promise<string> {
+  const cluster = parts.store.cluster(clusterId);
+  // While a node is replaced on its own host, the later one counts.
+  const members = [...new Map(parts.store.listMembers(clusterId).map((member) => [member.hostId, member])).values()];
+  const nodes = members.map(nodeEntries);
+  const isShared = ([key, value]: [string, unknown]) =>
+    nodes.every((node) => Object.entries(node).some((entry) => entry[0] === key && entry[1] === value));
+  const those = (node: NodeEntries, shared: boolean): NodeEntries =>
+    Object.fromEntries(Object.entries(node).filter((entry) => isShared(entry) === shared));
+  const hosts = members.map(async (member) => ({
+    ...(await hostEntry(parts, withNodeAddress(parts, parts.hosts.get(member.hostId)))),
+    ...those(nodeEntries(member), false),
+  }));
+  const settings = [...settingEntriesOf(cluster)].map(([name, text]) => [
+    name,
+    /^\d+$/.test(text) ? Number(text) : text,
+  ]);
+  const { ca, clientCas } = await parts.calls.cas.ofCluster({ clusterId });
+  const file: z.input<typeof clusterFileSchema> = {
+    name: cluster.name,
+    place: cluster.place,
+    ...those(nodes[0] ?? {}, true),
+    ...(ca?.name && { ca: ca.name }),
+    ...(clientCas.length > 0 && { 'client-cas': clientCas.map(({ certificate }) => `${certificate.trim()}\n`) }),
+    hosts: await Promise.all(hosts),
+    settings: Object.fromEntries(settings),
+    ...(cluster.duties?.proxy && { proxy: cluster.duties.proxy }),
+    ...(await alertEntriesOf(parts, clusterId)),
+    ...(cluster.duties?.backups && { backups: backupEntriesOf(cluster.duties.backups) }),
+  };
+  // Tools that read YAML 1.1 take an unquoted "off" for false.
+  const document = new Document(file, { compat: 'yaml-1.1', aliasDuplicateObjects: false });
+  document.commentBefore = ` The Synod cluster ${cluster.name}. This file holds no secrets.`;
+  return document.toString({ lineWidth: 0 });
+}
+
+function nodeEntries({ peerPort, clientPort, dataFolder, moving }: StoredMember): NodeEntries {
+  const folder = moving === null ? dataFolder : moving.to;
+  return { 'peer-port': peerPort, 'client-port': clientPort, ...(folder !== null && { 'data-dir': folder }) };
+}
+
+/** With `~` and slashes, the path also fits a colleague's computer of another system. */
+function fromHome(path: string, home: string): string {
+  const whole = normalize(path);
+  return whole.startsWith(`${home}${sep}`) ? `~${whole.slice(home.length).replaceAll(sep, '/')}` : path;
+}
+
+async function hostEntry({ hosts, world }: FileReader, host: StoredHost): Promise<HostEntry> {
+  const { name, address, port, user, auth, alias, via, transport } = host;
+  const [fingerprint] = fingerprintsOf((await hosts.targets.knownKeys(host)).lines);
+  // The file is useful without them, too.
+  const jumps = (await hosts.targets.knownJumpKeys(host).catch(() => [])).map(fingerprintsOf);
+  return {
+    name,
+    address,
+    port,
+    user,
+    ...(auth.kind === 'key'
+      ? { key: fromHome(auth.path, world.home) }
+      : auth.kind !== 'default' && { login: auth.kind }),
+    ...(alias !== null && { alias }),
+    ...(via !== null && { via }),
+    ...(transport !== 'builtin' && { transport }),
+    ...(fingerprint !== undefined && { fingerprint }),
+    ...(jumps.length > 0 && jumps.every((keys) => keys.length > 0) && { 'via-fingerprints': jumps.flat() }),
+    ...Object.fromEntries(
+      networkFields.flatMap((field) => (host[field] ? [[networkEntries[field], host[field]]] : [])),
+    ),
+    ...(host.labels && { labels: host.labels }),
+  };
+}
+
+/** Ed25519 first, which a host offers first to a console that knows none of its keys. */
+function fingerprintsOf(lines: readonly KnownHostLine[]): string[] {
+  const sorted = lines.toSorted((a, b) => Number(b.keyType === 'ssh-ed25519') - Number(a.keyType === 'ssh-ed25519'));
+  return [...new Set(sorted.map(({ publicKey }) => fingerprintOf(Buffer.from(publicKey, 'base64'))))];
+}

@@ -1,0 +1,85 @@
+import { expect, it } from 'vitest';
+import { type BackupChange, readKeep } from '../../../contract/scheduled-backups.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
+import { cluster } from '../install/cluster/nodes-under-test.ts';
+import type { ClusterWork } from '../install/cluster/rollout.ts';
+import { backupSettings, checkBackupChange, withBackups } from './backup-settings.ts';
+
+const store = { kind: 's3', url: 'https://s3.test/bucket', region: 'eu', accessKey: 'id' } as const;
+const before = withBackups({ duties: {}, secrets: { 'alerts/ops': 'token' } }, { store, secretKey: 'hush' });
+
+it('keeps the secret key apart, and only for its endpoint and access key', () => {
+  expect(before).toEqual({ duties: { backups: { store } }, secrets: { 'alerts/ops': 'token', 'backups/s3': 'hush' } });
+  expect(withBackups(before, { store: { ...store, url: `${store.url}/prefix` } }).secrets).toEqual(before.secrets);
+  for (const other of [{ url: 'https://other.test/bucket' }, { accessKey: 'other' }])
+    expect(() => withBackups(before, { store: { ...store, ...other } })).toThrow('secret key');
+  expect(withBackups(before, { store: null })).toEqual({ duties: { backups: {} }, secrets: { 'alerts/ops': 'token' } });
+});
+
+it('keeps a session token only with its login and endpoint', () => {
+  const temporary = withBackups(before, { sessionToken: 'brief' });
+  expect(temporary).toEqual({ ...before, secrets: { ...before.secrets, 'backups/s3-token': 'brief' } });
+  expect(withBackups(temporary, { store, secretKey: 'hush' })).toEqual(temporary);
+  const elsewhere = { store: { ...store, url: 'https://other.test/bucket' }, secretKey: 'hush' };
+  for (const change of [{ secretKey: 'other' }, elsewhere, { store: null }])
+    expect(JSON.stringify(withBackups(temporary, change))).not.toContain('brief');
+});
+
+it('leaves what a change does not name', () => {
+  const keep = { hours: 0, days: 3, weeks: 1 };
+  expect(withBackups(before, { keep, store: undefined })).toEqual({ ...before, duties: { backups: { store, keep } } });
+});
+
+it('reads what to keep', () => {
+  expect(readKeep('48h, 2W')).toEqual({ hours: 48, days: 0, weeks: 2 });
+  expect(['', ',', '7', '3m', '1001d', '1d,1d'].map(readKeep)).toEqual([null, null, null, null, null, null]);
+});
+
+const folder = (path: string) => ({ store: { kind: 'folder', path } }) as const;
+const hourly = { settings: { backupEveryMs: 3_600_000 } };
+const older = { releaseVersion: 'earlier' };
+
+function outcomeOf(change: BackupChange, stored: Partial<StoredCluster> = {}) {
+  const facts = {
+    nodes: [],
+    present: before,
+    releaseVersion: 'now',
+    cluster: { ...cluster, ...hourly, releaseVersion: 'now', ...stored },
+  };
+  return backupSettings.plan({ ...change, clusterId: cluster.clusterId }, facts).outcome({} as ClusterWork) as string;
+}
+
+it('says where backups go, and what is missing until one is taken', () => {
+  expect(outcomeOf(folder('/mnt/b'))).toContain('/mnt/b');
+  expect(outcomeOf({})).not.toContain('None is taken');
+  expect(outcomeOf({}, { settings: {} })).toContain('until you set how often');
+  const lastApplied = { heartbeatMs: 50, electionTimeoutMs: 300, settings: {} };
+  expect(outcomeOf({}, { lastApplied })).toContain('until you apply');
+});
+
+it.for<[boolean, BackupChange, Partial<StoredCluster>]>([
+  [true, folder('/mnt'), { ...older, place: 'system' }],
+  [false, folder('/mnt'), { ...older, place: 'home' }],
+  [false, folder('/mnt'), { place: 'system' }],
+  [false, { store }, { ...older, place: 'system' }],
+])('asks for an upgrade only if older nodes may not write to the folder: %s (%#)', ([asks, change, stored]) => {
+  expect(outcomeOf(change, stored).includes('plan now')).toBe(asks);
+});
+
+it.for([{ sessionToken: 'brief' }, { store: { ...store, url: 'https://bucket.s3.test' }, secretKey: 'hush' }])(
+  'refuses %j only for older nodes',
+  (change) => {
+    expect(() => outcomeOf(change, older)).toThrow('another release');
+    expect(() => outcomeOf(change)).not.toThrow();
+  },
+);
+
+it.for([
+  ['home', '/var/lib/synod', false],
+  ['home', '/var/lib/synod-backups', true],
+  ['home', '/home/backups', true],
+  ['system', '/home/backups', false],
+] as const)('in the place %s, takes the folder %s: %s', async ([place, path, takes]) => {
+  const [{ status }] = await Promise.allSettled([checkBackupChange({ place }, folder(path))]);
+  expect(status === 'fulfilled').toBe(takes);
+});

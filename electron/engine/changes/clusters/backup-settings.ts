@@ -1,0 +1,116 @@
+/** Changes what is kept of a cluster's scheduled backups, who can read them, and where they are sent. */
+import { X509Certificate } from 'node:crypto';
+import {
+  type BackupStore,
+  backupSettingsSchema,
+  S3_SECRET,
+  S3_TOKEN_SECRET,
+} from '../../../../cluster-node/contract/backups.ts';
+import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import { type BackupChange, describeBackupSettings } from '../../../contract/scheduled-backups.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
+import { encrypterFor } from '../backup/age.ts';
+import { type DutiesFacts, observeDuties, planDuties, type WantedDuties } from '../install/cluster/duties.ts';
+import type { ProvisioningParts } from '../install/cluster/rollout.ts';
+import { HIDDEN_FOLDERS } from '../install/plan/unit.ts';
+import type { Change } from '../runner/change.ts';
+
+function badInput(message: string, nextStep: string): FailureError {
+  return new FailureError({ kind: 'badInput', message, nextStep: `${nextStep} Nothing was changed.` });
+}
+
+interface Facts extends DutiesFacts {
+  /** This console's. */
+  readonly releaseVersion: string;
+}
+
+/** Planning it throws FailureError `badInput`, `s3LoginNeeded`, and the errors of `observeDuties`. */
+export const backupSettings: Change<BackupChange & { clusterId: string }, Facts, ProvisioningParts> = {
+  name: 'backupSettings',
+  async observe(parts, order) {
+    await checkBackupChange(parts.store.cluster(order.clusterId), order);
+    return { ...(await observeDuties(parts, order.clusterId)), releaseVersion: parts.resources.nodeBundleVersion };
+  },
+  plan(order, facts) {
+    const { clusterId: _, ...wanted } = order;
+    const { name, settings, place, releaseVersion, lastApplied = { settings } } = facts.cluster;
+    const isOlder = releaseVersion !== facts.releaseVersion;
+    if (isOlder) checkForOlderNodes(facts.cluster, order);
+    const missing = settings?.backupEveryMs === undefined ? 'set how often' : "apply the cluster's plan";
+    return planDuties(facts, {
+      title: `Change the backups of ${name}`,
+      edit: (present) => withBackups(present, wanted),
+      outcome: ({ duties: { backups = {} } }) =>
+        [
+          `Backups of ${name} are ${describeBackupSettings(backups)}.`,
+          ...(lastApplied.settings?.backupEveryMs === undefined ? [`None is taken until you ${missing}.`] : []),
+          ...(place === 'system' && wanted.store?.kind === 'folder' && isOlder
+            ? ["Apply the cluster's plan now: nodes of an earlier release may be unable to write to that folder."]
+            : []),
+        ].join(' '),
+    });
+  },
+};
+
+/** Throws FailureError `badInput`. */
+export async function checkBackupChange({ place }: Pick<StoredCluster, 'place'>, { recipients, store }: BackupChange) {
+  if (recipients) await encrypterFor(recipients);
+  if (store?.kind === 's3' && !URL.canParse(store.url)) throw badInput(`${store.url} is no URL.`, 'Correct it.');
+  if (store?.kind === 's3' && store.ca !== undefined && !isCertificate(store.ca))
+    throw badInput('The CA for S3 is no certificate.', 'Give a PEM file with certificates, and no key in it.');
+  if (store?.kind !== 'folder') return;
+  const isIn = (folder: string) => `${store.path}/`.startsWith(`${folder}/`);
+  const own = hostPlace('system').roots.find(isIn);
+  if (own !== undefined) throw badInput(`${own} is removed with the cluster.`, 'Choose a folder outside it.');
+  const hidden = place === 'system' ? HIDDEN_FOLDERS.find(isIn) : undefined;
+  if (hidden !== undefined)
+    throw badInput(`Nodes in the system place cannot see ${hidden}.`, 'Choose a folder outside it.');
+}
+
+/** They would ignore a session token, and refuse all their duties for an address without a path. */
+function checkForOlderNodes({ name }: StoredCluster, { store, sessionToken }: BackupChange): void {
+  const hasNoPath = store?.kind === 's3' && new URL(store.url).pathname === '/';
+  if (!hasNoPath && sessionToken === undefined) return;
+  throw new FailureError({
+    kind: 'badInput',
+    message: `The nodes of ${name} run another release, which may not know ${hasNoPath ? 'an address without a path' : 'session tokens'}.`,
+    nextStep: 'Apply the plan first, which upgrades them. Nothing was changed.',
+    remedies: [{ kind: 'applyPlan', cluster: name }],
+  });
+}
+
+function isCertificate(pem: string): boolean {
+  try {
+    return new X509Certificate(pem).raw.length > 0 && !pem.includes('KEY-----');
+  } catch {
+    return false;
+  }
+}
+
+/** A secret key stays only with its endpoint and access key. Throws FailureError `s3LoginNeeded`. */
+export function withBackups(
+  { duties, secrets }: WantedDuties,
+  { secretKey, sessionToken, ...change }: BackupChange,
+): WantedDuties {
+  const given = Object.entries(change).filter(([, value]) => value !== undefined);
+  const entries = Object.entries({ ...duties.backups, ...Object.fromEntries(given) });
+  const backups = backupSettingsSchema.parse(Object.fromEntries(entries.filter(([, value]) => value !== null)));
+  const { [S3_SECRET]: before, [S3_TOKEN_SECRET]: tokenBefore, ...others } = secrets;
+  const { store } = backups;
+  if (store?.kind !== 's3') return { duties: { ...duties, backups }, secrets: others };
+  const loginOf = (one?: BackupStore) => one?.kind === 's3' && `${new URL(one.url).origin} ${one.accessKey}`;
+  const kept = loginOf(store) === loginOf(duties.backups?.store) ? before : undefined;
+  const secret = secretKey ?? kept;
+  const token = sessionToken ?? (secret === kept ? tokenBefore : undefined);
+  if (secret !== undefined)
+    return {
+      duties: { ...duties, backups },
+      secrets: { ...others, [S3_SECRET]: secret, ...(token && { [S3_TOKEN_SECRET]: token }) },
+    };
+  throw new FailureError({
+    kind: 's3LoginNeeded',
+    message: `The secret key for ${store.url} is missing.`,
+    nextStep: 'Give it with the access key. Nothing was changed.',
+  });
+}

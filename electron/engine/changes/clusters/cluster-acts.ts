@@ -1,0 +1,63 @@
+/** Changes to what this console stores about clusters. They change no host, and are recorded in the audit log. */
+import type { ConfigureRequest } from '../../../contract/clusters.ts';
+import { changedSettings, describeSettings } from '../../../contract/settings.ts';
+import { orderBeforeApply } from '../../monitoring/status/unfinished-order.ts';
+import { objections } from '../../state/failures/pure/advice.ts';
+import { endpointOf, reconfigured, type StoredCluster } from '../../state/store/records.ts';
+import { unsignableNames } from '../install/cluster/planned-cas.ts';
+import type { ClusterContext } from '../install/host/context.ts';
+import { refusedBy } from '../runner/admission.ts';
+import { refuseBeside, refuseConflict } from '../runner/conflicts.ts';
+
+/**
+ * Stores new timeouts and settings, for the next apply. `askedBy`: the running operation that asks. Throws FailureError
+ * `refused`, `busy`, `unfinishedChange`, `notFound`.
+ */
+export async function configure(parts: ClusterContext, wanted: ConfigureRequest, askedBy?: string) {
+  const { store, audit, operations, nodes } = parts;
+  const { clusterId, heartbeatMs, electionTimeoutMs, settings: change } = wanted;
+  const { name } = store.cluster(clusterId);
+  const verb = Object.keys(change ?? {}).length > 0 ? 'Change the settings' : 'Set the timeouts';
+  await refuseUnsignable(parts, wanted);
+  const put = () => {
+    const cluster = store.cluster(clusterId);
+    refuseConflict(operations, { cluster, askedBy });
+    refuseBeside(orderBeforeApply(nodes.status(clusterId)));
+    const settings = changedSettings(cluster.settings, change);
+    const changed = reconfigured(cluster, { heartbeatMs, electionTimeoutMs, settings });
+    store.putCluster(changed);
+    return changed;
+  };
+  const stored = await audit.act({ kind: 'clusterConfigure', title: `${verb} of ${name}`, cluster: name }, put, say);
+  return { heartbeatMs: stored.heartbeatMs, electionTimeoutMs: stored.electionTimeoutMs, settings: stored.settings };
+}
+
+function say({ heartbeatMs, electionTimeoutMs, settings }: StoredCluster): string {
+  return `heartbeat ${heartbeatMs} ms, election timeout ${electionTimeoutMs} ms, ${describeSettings(settings)}, effective at the next apply`;
+}
+
+/** A recovery or a restore would meet such names only after it has stopped the nodes. */
+async function refuseUnsignable(
+  { store, keysOf, clock }: ClusterContext,
+  { clusterId, settings: change }: ConfigureRequest,
+): Promise<void> {
+  const { name: cluster, settings } = store.cluster(clusterId);
+  const { tlsSans } = changedSettings(settings, change);
+  if (String(tlsSans) === String(settings?.tlsSans)) return;
+  const nodes = { members: store.listMembers(clusterId), tlsSans, cluster, nowUnixMs: clock() };
+  const refusals = await unsignableNames(keysOf(clusterId), nodes);
+  if (refusals.length > 0) throw refusedBy(objections(refusals, []));
+}
+
+/** Endpoints, and paths of the files that etcd clients need. Throws FailureError `notFound`, and those of `handOut`. */
+export async function access(
+  { store, keysOf, audit }: ClusterContext,
+  { clusterId, user }: { clusterId: string; user?: string | undefined },
+) {
+  const { name: cluster } = store.cluster(clusterId);
+  const tls = await keysOf(clusterId).handOut(cluster);
+  const endpoints = store.listMembers(clusterId).map(endpointOf);
+  if (user === undefined) return { endpoints, tls };
+  const act = { kind: 'certificateIssue', title: `Issue a certificate for the user ${user} of ${cluster}`, cluster };
+  return { endpoints, tls: await audit.act(act, () => keysOf(clusterId).issueFor(user)) };
+}

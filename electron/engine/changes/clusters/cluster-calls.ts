@@ -1,0 +1,93 @@
+import { implement } from '@orpc/server';
+import type { RestoreRequest } from '../../../contract/backup.ts';
+import { clusterCalls } from '../../../contract/clusters.ts';
+import type { Consent } from '../../../contract/consent.ts';
+import type { Operation } from '../../../contract/model.ts';
+import { clusterSeries } from '../../monitoring/telemetry/series.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { lookToAdopt } from '../adoption/adoption.ts';
+import { adoptCluster, exportKeys, importKeys, noteKeysSaved } from '../adoption/sharing.ts';
+import { readBackup } from '../backup/backup-file.ts';
+import { rotation } from '../certificates/rotation.ts';
+import { findPlan } from '../install/cluster/planning.ts';
+import { destroy } from '../install/cluster/removal.ts';
+import { restart } from '../install/cluster/restart.ts';
+import type { ProvisioningParts } from '../install/cluster/rollout.ts';
+import { beginMembersChange, previewMembers } from '../members/members.ts';
+import { viewSharedRecord } from '../record/shared-record.ts';
+import { beginChange } from '../runner/runner.ts';
+import { access, configure } from './cluster-acts.ts';
+import { create, previewCreation, restoreAsNew } from './new-cluster.ts';
+import { apply, previewApply } from './provisioning.ts';
+
+const os = implement(clusterCalls);
+
+export function clusterHandlers(parts: ProvisioningParts) {
+  return os.router({
+    plan: os.plan.handler(({ input }) =>
+      'clusterId' in input ? previewApply(parts, parts.store.cluster(input.clusterId)) : previewCreation(parts, input),
+    ),
+    create: os.create.handler(async ({ input }) => started(await beginChange(parts, create, { order: input }))),
+    apply: os.apply.handler(async ({ input }) => started(await beginApply(parts, input))),
+    resume: os.resume.handler(({ input }) => resume(parts, input.clusterId)),
+    restart: os.restart.handler(({ input }) => beginChange(parts, restart, { ...input, order: input })),
+    previewMembers: os.previewMembers.handler(({ input }) => previewMembers(parts, input)),
+    changeMembers: os.changeMembers.handler(({ input }) => beginMembersChange(parts, input)),
+    rotateCertificates: os.rotateCertificates.handler(({ input }) =>
+      beginChange(parts, rotation, { order: input, why: input.why, consent: input.consent }),
+    ),
+    configure: os.configure.handler(({ input }) => configure(parts, input)),
+    access: os.access.handler(({ input }) => access(parts, input)),
+    shared: os.shared.handler(({ input }) => viewSharedRecord(parts, parts.store.cluster(input.clusterId))),
+    lookToAdopt: os.lookToAdopt.handler(({ input }) => lookToAdopt(parts, input)),
+    adopt: os.adopt.handler(({ input }) => adoptCluster(parts, input)),
+    exportKeys: os.exportKeys.handler(({ input }) => exportKeys(parts, input)),
+    noteKeysSaved: os.noteKeysSaved.handler(({ input }) => noteKeysSaved(parts, input)),
+    importKeys: os.importKeys.handler(({ input }) => importKeys(parts, input)),
+    series: os.series.handler(({ input, signal }) => clusterSeries(parts, { ...input, signal })),
+  });
+}
+
+/** `plan`: the hash of the approved plan. null: whatever is necessary now. An outdated plan makes the operation fail. */
+function beginApply(
+  parts: ProvisioningParts,
+  { name, plan, ...accepted }: { name: string; plan: string | null; why: string | null; consent?: Consent | undefined },
+): Promise<Operation> {
+  const existing = parts.store.listClusters().find((cluster) => cluster.name === name);
+  const planned = findPlan(parts, name, plan);
+  if (existing && (plan === null || planned !== null)) {
+    const order = { clusterId: existing.clusterId, agreed: plan === null ? null : planned };
+    return beginChange(parts, apply, { ...accepted, order });
+  }
+  if (planned?.draft) return beginChange(parts, create, { ...accepted, order: { planned, isAgreed: plan !== null } });
+  throw new FailureError({
+    kind: 'noPlan',
+    message:
+      plan === null
+        ? `There is no cluster ${name}, and none was planned.`
+        : `No plan ${plan} of ${name} is known here.`,
+    nextStep: 'Plan it first.',
+    remedies: [{ kind: existing ? 'showPlan' : 'planNewCluster', cluster: name }],
+  });
+}
+
+/** Continues to create the cluster, or to destroy it, which was confirmed when it began. */
+function resume(parts: ProvisioningParts, clusterId: string): Promise<Operation> {
+  const { name, lifecycle } = parts.store.cluster(clusterId);
+  return lifecycle === 'destroying'
+    ? beginChange(parts, destroy, { order: { clusterId }, confirmName: name })
+    : beginChange(parts, apply, { order: { clusterId, title: `Provision ${name} again` } });
+}
+
+/** Throws FailureError `badBackup`, `refused`, `busy`. */
+export async function beginRestoreAsNew(parts: ProvisioningParts, request: RestoreRequest) {
+  const manifest = await readBackup(request.path);
+  const release = await parts.seeds.newClusters.enter();
+  const operation = await beginChange(parts, restoreAsNew, { order: { ...request, manifest } }).finally(release);
+  return { operation, clusterId: started(operation).clusterId, manifest };
+}
+
+function started({ operationId, clusterId }: Operation) {
+  if (clusterId === null) throw new Error(`the change ${operationId} names no cluster`);
+  return { operationId, clusterId };
+}

@@ -1,0 +1,79 @@
+/** A restore as a new cluster: which cluster it continues, and whose snapshot it stores. */
+import { expect, it, vi } from 'vitest';
+import type { BackupContent, RestoreRequest } from '../../../contract/backup.ts';
+import { ConcurrencyLimit } from '../../hosts/ssh/basics/concurrency-limit.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
+import { ScriptedCluster } from '../actions/cluster-under-test.ts';
+import type { ProvisioningParts } from '../install/cluster/rollout.ts';
+import type { SeedFile } from '../install/plan/desired.ts';
+import { fleetContext, storedExample } from '../runner/fleet-under-test.ts';
+import { beginRestoreAsNew } from './cluster-calls.ts';
+import { restoreAsNew } from './new-cluster.ts';
+
+vi.mock('../backup/backup-file.ts', () => ({ readBackup: async () => manifest }));
+vi.mock('../install/cluster/planning.ts', () => ({
+  planRequest: ({ store }: ProvisioningParts) => ({
+    hash: 'h',
+    refusals: store.listClusters().map(() => 'It exists.'),
+  }),
+  findPlan: () => ({ draft: {} }),
+  clusterOfDraft: () => ({ cluster: storedExample, members: [] }),
+  withVersions: (_: unknown, cluster: StoredCluster) => cluster,
+}));
+
+const manifest = { snapshotSha256: 'a' } as BackupContent;
+const request = { name: 'orders', hostIds: ['h2', 'h1'], revisionBump: 9, path: 'first' } as RestoreRequest;
+const order = { ...request, manifest };
+const seed: SeedFile = { slot: 1, sha256: 'a', bytes: 1, revisionBump: 9, isPlanted: false };
+
+function setUp(stored: SeedFile | null = null) {
+  const context = fleetContext();
+  const seeds = {
+    of: () => stored,
+    take: vi.fn(async () => ({ seed })),
+    put: vi.fn(),
+    newClusters: new ConcurrencyLimit(1),
+  };
+  const parts = {
+    ...context,
+    seeds,
+    store: Object.assign(context.store, { listMembers: () => [{ hostId: 'h1' }, { hostId: 'h2' }] }),
+    operations: Object.assign(context.operations, { begin: (operation: object) => operation }),
+    hosts: { get: (hostId: string) => ({ hostId, name: hostId }) },
+    nodes: new ScriptedCluster({ voters: 3 }),
+    keysOf: () => ({ issuers: { begin() {} } }),
+  } as unknown as ProvisioningParts;
+  return { parts, seeds };
+}
+
+it('continues the cluster that the same order has left unfinished', async () => {
+  const { parts, seeds } = setUp(seed);
+  parts.store.putCluster({ ...storedExample, lifecycle: 'incomplete' });
+  expect((await beginRestoreAsNew(parts, request)).operation.title).toBe('Restore orders');
+  expect(seeds.take).not.toHaveBeenCalled();
+});
+
+it.for<{ cluster?: Partial<StoredCluster>; stored?: Partial<SeedFile> | null; given?: Partial<RestoreRequest> }>([
+  { cluster: { lifecycle: 'provisioned' } },
+  { cluster: { generation: { number: 2, startedAtUnixMs: 1, nextMemberSlot: 4 } } },
+  { stored: null },
+  { stored: { isPlanted: true } },
+  { stored: { sha256: 'b' } },
+  { given: { revisionBump: 10 } },
+  { given: { name: 'other' } },
+  { given: { hostIds: ['h1', 'h3'] } },
+])('continues nothing with %j', async ({ cluster, stored = {}, given }) => {
+  const { parts } = setUp(stored && { ...seed, ...stored });
+  parts.store.putCluster({ ...storedExample, lifecycle: 'incomplete', ...cluster });
+  await expect(restoreAsNew.observe(parts, { ...order, ...given })).rejects.toThrow('It exists.');
+});
+
+it("refuses further restores at the same time before they can write the first one's snapshot", async () => {
+  const { parts, seeds } = setUp();
+  const ends = await Promise.allSettled(
+    ['first', 'second', 'third'].map((path) => beginRestoreAsNew(parts, { ...request, path })),
+  );
+  expect(ends.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'rejected']);
+  expect(seeds.take.mock.calls).toEqual([[storedExample.clusterId, order]]);
+  expect(seeds.put.mock.calls).toEqual([[storedExample.clusterId, seed]]);
+});

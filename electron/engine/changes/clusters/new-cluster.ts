@@ -1,0 +1,111 @@
+/**
+ * Creates a cluster, empty or from a backup. Its desired state (node ids, member slots, ports) is stored before any host
+ * is changed. So any apply continues an interrupted creation, and nodes keep their numbers and data.
+ */
+import type { BackupContent, RestoreRequest } from '../../../contract/backup.ts';
+import type { ClusterPlan } from '../../../contract/clusters.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
+import { type ClusterRequest, clusterOfDraft, findPlan, planRequest } from '../install/cluster/planning.ts';
+import type { ProvisioningParts } from '../install/cluster/rollout.ts';
+import type { ClusterContext } from '../install/host/context.ts';
+import type { SeedFile } from '../install/plan/desired.ts';
+import type { PlanRecord } from '../install/plan/plan-record.ts';
+import { refusedBy, runsOf } from '../runner/admission.ts';
+import type { Change, Plan } from '../runner/change.ts';
+import { type ApplyFacts, type ApplyOptions, observeStored, planApply } from './provisioning.ts';
+
+export interface NewFacts extends ApplyFacts {
+  readonly members: readonly StoredMember[];
+  /** Name of the intermediate that signs for it. */
+  readonly ca: string | undefined;
+  readonly seed?: SeedFile;
+}
+
+/** `planned`: an earlier plan. With `isAgreed`, the hosts must still need exactly its steps. */
+type CreateOrder = ClusterRequest | { readonly planned: PlanRecord; readonly isAgreed: boolean };
+
+export const create: Change<CreateOrder, NewFacts, ProvisioningParts> = {
+  name: 'create',
+  observe: async (parts, order) => observeNew(parts, 'planned' in order ? order.planned : await planned(parts, order)),
+  plan(order, facts) {
+    const agreed = 'planned' in order && order.isAgreed ? order.planned : null;
+    return planNew({ title: `Create ${facts.before.name}`, agreed }, facts);
+  },
+};
+
+export async function previewCreation(parts: ClusterContext, request: ClusterRequest): Promise<ClusterPlan> {
+  const plan = await planRequest(parts, request);
+  const record = plan.hash === null ? null : findPlan(parts, request.name, plan.hash);
+  if (record === null) return plan;
+  return { ...plan, runs: runsOf(create.plan({ planned: record, isAgreed: true }, observeNew(parts, record))) };
+}
+
+type RestoreOrder = RestoreRequest & { readonly manifest: BackupContent };
+
+/** The same order continues the cluster that it has left unfinished. */
+export const restoreAsNew: Change<RestoreOrder, NewFacts | ApplyFacts, ProvisioningParts> = {
+  name: 'restoreAsNew',
+  async observe(parts, order) {
+    const begun = parts.store.listClusters().find((cluster) => isBegunBy(parts, order, cluster));
+    if (begun) return observeStored(parts, begun.clusterId);
+    const facts = observeNew(parts, await planned(parts, order));
+    return { ...facts, seed: (await parts.seeds.take(facts.before.clusterId, order)).seed };
+  },
+  plan(_, facts) {
+    const options = { title: `Restore ${facts.before.name}` };
+    return 'members' in facts ? planNew(options, facts) : planApply(options, facts);
+  },
+};
+
+function isBegunBy({ seeds, store }: ClusterContext, order: RestoreOrder, cluster: StoredCluster): boolean {
+  const seed = cluster.generation === undefined && cluster.lifecycle === 'incomplete' ? seeds.of(cluster) : null;
+  const hostIds = store.listMembers(cluster.clusterId).map(({ hostId }) => hostId);
+  const isSameSeed =
+    seed?.isPlanted === false &&
+    seed.sha256 === order.manifest.snapshotSha256 &&
+    seed.revisionBump === order.revisionBump;
+  return cluster.name === order.name && isSameSeed && hostIds.toSorted().join() === order.hostIds.toSorted().join();
+}
+
+/** Throws FailureError `refused` with all reasons. */
+async function planned(parts: ClusterContext, request: ClusterRequest): Promise<PlanRecord> {
+  const plan = await planRequest(parts, request);
+  const record = plan.hash === null ? null : findPlan(parts, request.name, plan.hash);
+  if (plan.refusals.length > 0 || record === null) throw refusedBy(plan);
+  return record;
+}
+
+function observeNew(parts: ClusterContext, { draft, name }: PlanRecord): NewFacts {
+  const { hosts, clock } = parts;
+  if (draft === null) throw new Error(`the plan of ${name} makes no cluster`);
+  const { cluster, members } = clusterOfDraft(parts, draft);
+  const placed = members.map(({ hostId }) => hosts.get(hostId));
+  return { before: cluster, wanted: cluster, members, hosts: placed, ca: draft.ca, inTheWay: null, nowUnixMs: clock() };
+}
+
+function planNew(options: ApplyOptions, facts: NewFacts): Plan<ProvisioningParts> {
+  // Only its name can be taken, and `storeNew` checks that.
+  return {
+    ...planApply(options, { ...facts, isNew: true }),
+    conflictsWith: () => false,
+    admit: (parts) => storeNew(parts, facts),
+  };
+}
+
+function storeNew({ store, keysOf, cas, seeds }: ClusterContext, facts: NewFacts): void {
+  const { before: cluster, members, ca, seed } = facts;
+  // Equal plans have the same ids, so the store alone would take the second cluster for the first.
+  if (store.listClusters().some(({ name }) => name === cluster.name))
+    throw new FailureError({
+      kind: 'busy',
+      message: `Another command has begun to create ${cluster.name} meanwhile. This one changed nothing.`,
+      nextStep: 'Wait until that has ended.',
+    });
+  keysOf(cluster.clusterId).issuers.begin(ca === undefined ? null : cas.get(ca));
+  store.transaction(() => {
+    store.putCluster(cluster);
+    for (const member of members) store.putMember(member);
+    if (seed) seeds.put(cluster.clusterId, seed);
+  });
+}

@@ -1,0 +1,215 @@
+import { describe, expect, it } from 'vitest';
+import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
+import { NOW, observedExample } from '../../monitoring/status/observed-example.ts';
+import { type StoredCluster, storedClusterSchema } from '../../state/store/records.ts';
+import { followHost } from '../host-address/host-change.ts';
+import { nodes } from '../install/cluster/nodes-under-test.ts';
+import { abandonDestruction, destroy, previewDestruction } from '../install/cluster/removal.ts';
+import { restart } from '../install/cluster/restart.ts';
+import { type ClusterWork, openRollout } from '../install/cluster/rollout.ts';
+import type { PlanRecord } from '../install/plan/plan-record.ts';
+import { runsOf } from '../runner/admission.ts';
+import { fleetContext } from '../runner/fleet-under-test.ts';
+import { create } from './new-cluster.ts';
+import { type ApplyFacts, planApply } from './provisioning.ts';
+
+const example = clusterStatusOf(observedExample({ voters: 3 })).cluster;
+const orders = storedClusterSchema.parse({ ...example, runtimeVersion: '24', releaseVersion: 'earlier' });
+const { clusterId } = orders;
+const hosts = [1, 2].map((at) => ({ hostId: `h-0000000${at}`, name: `db${at}` }));
+const agreed = { name: 'orders', hash: 'abcd', draft: null, hosts: [] };
+const error = new Error('no');
+
+function factsOf(changed: Partial<StoredCluster> = {}): ApplyFacts {
+  const before = { ...orders, ...changed };
+  return { before, wanted: { ...before, releaseVersion: 'now' }, hosts, inTheWay: null, nowUnixMs: NOW };
+}
+
+/** Work whose store holds one cluster. */
+function workOn(cluster: StoredCluster, { isTaken = false } = {}) {
+  const store = {
+    stored: cluster,
+    cluster: () => store.stored,
+    putCluster: (one: StoredCluster) => void (store.stored = one),
+  };
+  return { store, work: { parts: { store }, cluster, claim: { isTaken } } as unknown as ClusterWork };
+}
+
+const titlesOf = ({ steps }: { steps: readonly { title: string }[] }) => steps.map(({ title }) => title);
+
+describe('an apply', () => {
+  it('makes all its checks before the first step that needs the lock of a majority', () => {
+    const plan = planApply({ agreed }, factsOf());
+    const firstChange = plan.steps.findIndex(({ risk }) => risk !== 'none');
+    expect(plan).toMatchObject({ lock: 'majority', hash: 'abcd', obstacle: null });
+    expect(titlesOf(plan).slice(0, firstChange)).toEqual(
+      expect.arrayContaining([
+        "Read the cluster's record",
+        'Check the hosts',
+        'Refuse to start a voter without its data',
+        'Compare with the agreed plan',
+        'Note the state of the hosts before the first change',
+      ]),
+    );
+  });
+
+  it.for([
+    [[], ['check']],
+    [['start'], ['start', 'check']],
+    [
+      ['update', 'restart'],
+      ['bring', 'restart', 'check'],
+    ],
+  ] as const)('that is held to the changes %j shows only their steps', ([changes, verbs]) => {
+    const pending = [{ steps: changes.map((change) => ({ change })) }] as PlanRecord['hosts'];
+    const runs = runsOf(planApply({ agreed: { ...agreed, hosts: pending } }, factsOf()));
+    expect(runs.map((line) => line.split(' ')[0])).toEqual(verbs);
+  });
+
+  it('shows that it deletes an abandoned node', () => {
+    const leftovers = [{ ...nodes[0]!.member, isAbandoned: true as const }];
+    expect(runsOf(planApply({ agreed }, { ...factsOf(), leftovers }))).toContain(
+      'remove the abandoned node-1 with its data',
+    );
+  });
+
+  it("upgrades to this build's release", () => {
+    expect(planApply({}, factsOf()).cluster.releaseVersion).toBe('now');
+  });
+
+  it.for([
+    [0, true, false],
+    [1, true, true],
+    [0, false, true],
+  ] as const)('with %i changes and a current record: %s, needs the lock: %s', async ([changes, isRecorded, needs]) => {
+    const parts = { store: { listMembers: () => [] }, keysOf: () => ({ dir: '/nonexistent' }) };
+    const work = { parts, cluster: orders } as unknown as ClusterWork;
+    Object.assign(await openRollout(work), { changes, isRecorded });
+    expect(planApply({}, factsOf()).needsLock?.(work)).toBe(needs);
+  });
+
+  it('is complete only after a quorum has taken a write', () => {
+    const last = ['Wait for a quorum', 'Write a key and read it from every node', 'Mark the cluster as provisioned'];
+    expect(titlesOf(planApply({}, factsOf())).filter((title) => last.includes(title))).toEqual(last);
+  });
+
+  it('is kept out by an unfinished order', () => {
+    const { obstacle } = planApply({}, { ...factsOf(), inTheWay: 'Destroy it again.' });
+    expect(obstacle?.failure).toMatchObject({ kind: 'unfinishedChange', nextStep: 'Destroy it again.' });
+  });
+
+  it.for([
+    [true, 'ends'],
+    [false, 'judged'],
+  ] as const)('finishes a stored order only if its generation has served: %s', ([hasServed, unfinished]) => {
+    const generation = { number: 2, startedAtUnixMs: NOW };
+    const begun = { generation, order: { generation, command: { kind: 'recover' } }, beginnings: [{ hasServed }] };
+    expect(planApply({}, factsOf(begun as Partial<StoredCluster>)).unfinished).toBe(unfinished);
+  });
+
+  it.for([
+    ['provisioned', false, { lifecycle: 'provisioned', releaseVersion: 'earlier' }],
+    ['provisioned', true, { lifecycle: 'incomplete', releaseVersion: 'now' }],
+    ['provisioning', false, { lifecycle: 'incomplete' }],
+  ] as const)('that fails on a cluster that was %s, with the lock: %s', ([lifecycle, isTaken, left]) => {
+    const plan = planApply({}, factsOf({ lifecycle }));
+    const { store, work } = workOn(plan.cluster, { isTaken });
+    expect(plan.onFailure?.(work, error)).toBe(error);
+    expect(store.stored).toMatchObject(left);
+  });
+
+  it('starts stopped nodes, unless it only follows a host', () => {
+    const leaves = 'Leave nodes alone that were stopped on purpose';
+    expect(titlesOf(planApply({}, factsOf()))).not.toContain(leaves);
+    expect(titlesOf(followHost.plan({ clusterId, title: 'Move', moves: true }, factsOf()))).toContain(leaves);
+  });
+
+  it('is not needed for a host whose nodes keep their addresses', () => {
+    const { steps } = followHost.plan({ clusterId, title: 'Rename', moves: false }, factsOf());
+    expect(steps.map(({ risk }) => risk)).toEqual(['changesHost']);
+  });
+});
+
+describe('a creation', () => {
+  const facts = { ...factsOf(), members: [], ca: undefined };
+
+  it.for([
+    [true, 'abcd'],
+    [false, null],
+  ] as const)('is held to an earlier plan only if that was agreed: %s', ([isAgreed, hash]) => {
+    expect(create.plan({ planned: agreed, isAgreed }, facts).hash).toBe(hash);
+  });
+
+  it('stores nothing if another command has taken the name meanwhile', () => {
+    const parts = { store: { listClusters: () => [orders] } } as unknown as ClusterWork['parts'];
+    const plan = create.plan({ planned: agreed, isAgreed: false }, facts);
+    expect(() => plan.admit?.(parts)).toThrow(
+      expect.objectContaining({ failure: expect.objectContaining({ kind: 'busy' }) }),
+    );
+  });
+});
+
+describe('a destruction', () => {
+  const planOf = (changed: Partial<StoredCluster>) =>
+    destroy.plan({ clusterId }, { before: { ...orders, ...changed }, nodes });
+
+  it("needs the cluster's name, and the lock of the hosts that answer", () => {
+    expect(planOf({})).toMatchObject({ confirms: { name: 'orders' }, lock: 'reachable' });
+    expect(planOf({}).steps.map(({ risk }) => risk)).toEqual(['none', 'touchesData', 'none']);
+  });
+
+  it.for([
+    [{ lifecycle: 'provisioned' }, 'provisioned'],
+    [{ lifecycle: 'destroying', beforeDestroy: 'incomplete' }, 'incomplete'],
+    [{ lifecycle: 'destroying' }, undefined],
+  ] as const)('of %o keeps the way back to %s', ([before, beforeDestroy]) => {
+    expect(planOf(before).cluster).toMatchObject({ lifecycle: 'destroying', beforeDestroy });
+  });
+
+  it.for([
+    ['home', '~/.synod/nodes/ID', [], '~/.synod'],
+    [
+      'system',
+      '/etc/synod/nodes/ID, /var/lib/synod/ID',
+      ['remove the timer that reads the drives for it'],
+      '/opt/synod',
+    ],
+  ] as const)(
+    'in the place %s shows all that it deletes, also of a former member',
+    async ([place, own, timer, programs]) => {
+      const { member, host } = nodes[1]!;
+      const former = { ...member, isLeaving: true, dataFolder: '/srv' };
+      const store = { cluster: () => ({ ...orders, place }), listNodes: () => [former] };
+      const parts = { ...fleetContext(), store, hosts: { get: () => host } } as unknown as ClusterWork['parts'];
+      const lines = [
+        `stop node-2 and delete ${own} and /srv/synod/ID`.replaceAll('ID', member.nodeId),
+        ...timer,
+        `remove the programs (runtime, release) in ${programs} that no other node there uses`,
+        'check that nothing of it is left',
+      ];
+      expect(await previewDestruction(parts, clusterId)).toEqual(lines.map((what) => ({ host: 'host-2', what })));
+    },
+  );
+
+  it('that does not get the lock leaves the cluster as it was', () => {
+    const plan = planOf({});
+    const { store, work } = workOn(plan.cluster);
+    plan.onFailure?.(work, error);
+    expect(store.stored).toEqual(orders);
+  });
+
+  it.for([
+    ['provisioned', 'provisioned'],
+    [undefined, 'incomplete'],
+  ] as const)('that began at %s is abandoned to %s', ([beforeDestroy, lifecycle]) => {
+    const plan = abandonDestruction.plan({ clusterId }, { ...orders, lifecycle: 'destroying', beforeDestroy });
+    const { store, work } = workOn(plan.cluster);
+    for (const step of plan.steps) step.run(work);
+    expect(store.stored).toEqual({ ...orders, lifecycle });
+  });
+});
+
+it('a restart makes its checks before it stops a node, under the lock of a majority', () => {
+  const { lock, steps } = restart.plan({ clusterId }, { cluster: orders, hosts: [] });
+  expect([lock, steps.map(({ risk }) => risk)]).toEqual(['majority', ['none', 'none', 'none', 'stopsVoter', 'none']]);
+});

@@ -1,0 +1,215 @@
+/**
+ * The apply: brings a cluster's hosts to the desired state. Creating, resuming and upgrading are applies too. All hosts
+ * are examined before the first change. They are examined again at the end, and only that decides about success.
+ */
+import type { ClusterPlan } from '../../../contract/clusters.ts';
+import type { HostAddress } from '../../../contract/model.ts';
+import { orderBeforeApply, unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
+import { type Advice, objections } from '../../state/failures/pure/advice.ts';
+import { counted } from '../../state/failures/pure/wording.ts';
+import type { StoredCluster, StoredHost, StoredMember } from '../../state/store/records.ts';
+import { refuseEmptied } from '../install/cluster/emptied.ts';
+import { checkHosts, hostsLeft, namesOf, reportHostsAway } from '../install/cluster/hosts-away.ts';
+import { observeQuota } from '../install/cluster/low-quota.ts';
+import * as phase from '../install/cluster/phases.ts';
+import { findPlan, planStoredCluster, refusedPlan, withVersions } from '../install/cluster/planning.ts';
+import {
+  type ClusterStep,
+  type ClusterWork,
+  type ProvisioningParts,
+  rolloutOf,
+  rowsOn,
+} from '../install/cluster/rollout.ts';
+import type { ClusterContext } from '../install/host/context.ts';
+import { hostStepsOf } from '../install/host/host-apply.ts';
+import type { PlanRecord } from '../install/plan/plan-record.ts';
+import {
+  countLeftovers,
+  leftoversIn,
+  putMovedDataBack,
+  removeLeftovers,
+  sayLeftovers,
+  withLeftovers,
+} from '../members/leftovers.ts';
+import { whyBehind } from '../record/shared-record.ts';
+import { refusedBy, runsOf } from '../runner/admission.ts';
+import type { Change, Plan } from '../runner/change.ts';
+import { unfinishedChange } from '../runner/conflicts.ts';
+
+export interface ApplyOptions {
+  /** Missing: "Apply to" the cluster. */
+  readonly title?: string;
+  /** Apply exactly this plan. Missing: whatever is necessary. */
+  readonly agreed?: PlanRecord | null;
+  /** A host has moved. Nodes that were stopped on purpose stay stopped, and hosts that do not answer are left for later. */
+  readonly follows?: boolean;
+  /** In place of the usual lines in the preview. */
+  readonly says?: ApplyLines | undefined;
+}
+
+export type ApplyLines = Record<'install' | 'start', readonly string[]>;
+
+export interface ApplyFacts {
+  /** As it is stored, or will be once the change is admitted. */
+  readonly before: StoredCluster;
+  /** With the versions of this build. */
+  readonly wanted: StoredCluster;
+  readonly hosts: readonly Pick<StoredHost, 'hostId' | 'name'>[];
+  readonly leftovers?: readonly StoredMember[];
+  /** It has never served, so it needs all its hosts. */
+  readonly isNew?: true;
+  /** An unfinished order that an apply cannot finish. */
+  readonly inTheWay: Advice | null;
+  readonly nowUnixMs: number;
+}
+
+export const apply: Change<ApplyOptions & { readonly clusterId: string }, ApplyFacts, ProvisioningParts> = {
+  name: 'apply',
+  observe: (parts, { clusterId }) => observeStored(parts, clusterId),
+  plan: planApply,
+};
+
+/** Throws FailureError `notFound`. */
+export function observeStored(parts: ClusterContext, clusterId: string): ApplyFacts {
+  const before = parts.store.cluster(clusterId);
+  return {
+    before,
+    wanted: withVersions(parts, before),
+    hosts: parts.store.listMembers(clusterId).map(({ hostId }) => parts.hosts.get(hostId)),
+    leftovers: leftoversIn(parts.store, clusterId),
+    inTheWay: orderBeforeApply(parts.nodes.status(clusterId)),
+    nowUnixMs: parts.clock(),
+  };
+}
+
+export function planApply(options: ApplyOptions, facts: ApplyFacts): Plan<ProvisioningParts> {
+  const { before, wanted, hosts, leftovers = [], inTheWay } = facts;
+  const usualTitle = `Apply to ${before.name}`;
+  const { title = usualTitle, agreed = null, follows = false, says = linesOf(agreed) } = options;
+  const hostRows = hosts.flatMap((host) => rowsOn([host], ...hostStepsOf('present', before.place)));
+  return {
+    kind: 'clusterCreate',
+    title,
+    recordedAs: follows ? title : usualTitle,
+    cluster: { ...wanted, lifecycle: 'provisioning' },
+    hash: agreed?.hash ?? null,
+    obstacle: inTheWay === null ? null : unfinishedChange(inTheWay),
+    unfinished: unfinishedReseed(before)?.stage === 'served' ? 'ends' : 'judged',
+    lock: 'majority',
+    needsLock: (work) => rolloutOf(work).changes > 0 || !rolloutOf(work).isRecorded,
+    steps: [
+      markProvisioning,
+      phase.readRecord,
+      { ...checkHosts(follows ? 'majority' : facts.isNew ? 'allToBegin' : 'allWhileServing'), rows: hostRows },
+      refuseEmptied(before),
+      ...(facts.isNew || wanted.settings?.quotaBytes === undefined ? [] : [refuseLowQuota]),
+      ...(agreed === null ? [] : [phase.refuseStalePlan(agreed)]),
+      ...(follows ? [phase.leaveStopped] : []),
+      phase.countChanges,
+      countLeftovers,
+      phase.captureHosts,
+      phase.ensureAuthority,
+      { ...putMovedDataBack, says: sayLeftovers(leftovers).putBack },
+      phase.issueCertificates,
+      { ...phase.installFiles, says: says.install },
+      { ...phase.startNodes, says: says.start },
+      phase.awaitCertificates,
+      phase.verifyHosts,
+      phase.awaitQuorum,
+      { ...removeLeftovers, says: sayLeftovers(leftovers).remove },
+      { ...phase.testWrite, says: 'check that a leader has a quorum, and that every node reads a test write' },
+      ...(facts.isNew ? [] : endWithoutSomeHosts),
+      phase.recordOtherMembers,
+      markProvisioned,
+    ],
+    outcome: (work) => outcomeOf(work, facts.nowUnixMs),
+    onFailure(work, error) {
+      // Before the lock no host was changed, so a whole cluster stays as it was.
+      if (before.lifecycle === 'provisioned' && !work.claim.isTaken) work.parts.store.putCluster(before);
+      else markIncomplete(work);
+      return error;
+    },
+    onUnrecorded: markIncomplete,
+  };
+}
+
+/** Without an agreed plan, the hosts may need anything. */
+function linesOf(agreed: PlanRecord | null): ApplyLines {
+  const pending = agreed?.hosts.flatMap(({ steps }) => steps.map(({ change }) => change));
+  const ifPending = (changes: NonNullable<typeof pending>, line: string) =>
+    pending === undefined || pending.some((change) => changes.includes(change)) ? [line] : [];
+  return {
+    install: ifPending(['create', 'update', 'remove'], 'bring the files up to date, on all hosts at the same time'),
+    start: [
+      ...ifPending(['start'], 'start the nodes that do not run'),
+      ...ifPending(['restart'], 'restart the nodes that need it one after the other, the leader last'),
+    ],
+  };
+}
+
+const endWithoutSomeHosts: readonly ClusterStep[] = [
+  { ...phase.noteServing, applies: (work) => rolloutOf(work).away.length > 0 },
+  reportHostsAway(hostsLeft),
+];
+
+const refuseLowQuota: ClusterStep = {
+  title: 'Refuse a quota below the data',
+  risk: 'none',
+  async run({ parts, cluster, run }) {
+    const refusals = await observeQuota(parts, cluster, run.signal);
+    if (refusals.length > 0) throw refusedBy(objections(refusals, []));
+  },
+};
+
+const markProvisioning: ClusterStep = {
+  title: 'Mark the cluster as being provisioned',
+  risk: 'none',
+  async run({ parts, cluster, run }) {
+    run.concerns(cluster.clusterId);
+    await parts.keysOf(cluster.clusterId).refuseWithoutKey(cluster.name);
+    parts.store.putCluster(cluster);
+  },
+};
+
+const markProvisioned: ClusterStep = {
+  title: 'Mark the cluster as provisioned',
+  risk: 'none',
+  async run({ parts: { store, seeds }, cluster: { clusterId } }) {
+    store.putCluster({ ...store.cluster(clusterId), lifecycle: 'provisioned', lastApplied: undefined });
+    await seeds.planted(clusterId);
+  },
+};
+
+function markIncomplete({ parts: { store }, cluster: { clusterId } }: ClusterWork): void {
+  store.putCluster({ ...store.cluster(clusterId), lifecycle: 'incomplete' });
+}
+
+function outcomeOf(work: ClusterWork, startedAtUnixMs: number): string {
+  const rollout = rolloutOf(work);
+  const { parts, cluster, changes, stopped, behind } = rollout;
+  const serves = `serves on ${counted(phase.startedMembers(rollout).length, 'node')}`;
+  const staying = stopped.length === 0 ? '' : ` (${namesOf(stopped)} stopped before, and left so)`;
+  const state = `${cluster.name} ${phase.shouldServe(rollout) ? serves : 'is ready and has no quorum'}${staying}`;
+  if (changes === 0) return `Nothing to do: ${state}.`;
+  const note =
+    behind.length === 0
+      ? ''
+      : ` ${namesOf(behind)} ${behind.length === 1 ? 'was' : 'were'} not seen to load the new certificates. Check the cluster's status.`;
+  return `${state} after ${((parts.clock() - startedAtUnixMs) / 1000).toFixed(1)} s.${note}`;
+}
+
+/** What an apply would do on each host. `placed`: the hosts by which to judge racks and sites, if not the cluster's own. */
+export async function previewApply(
+  parts: ClusterContext,
+  cluster: StoredCluster,
+  placed?: readonly HostAddress[],
+): Promise<ClusterPlan> {
+  // A console that is behind would plan to undo the changes of another one.
+  const [plan, behind] = await Promise.all([planStoredCluster(parts, cluster, placed), whyBehind(parts, cluster)]);
+  const refusal = behind ?? orderBeforeApply(parts.nodes.status(cluster.clusterId));
+  if (refusal !== null) return refusedPlan(plan, [refusal]);
+  if (plan.hash === null) return plan;
+  const agreed = findPlan(parts, cluster.name, plan.hash);
+  const runs = runsOf(planApply({ agreed }, observeStored(parts, cluster.clusterId)));
+  return { ...withLeftovers(plan, parts, cluster), runs };
+}

@@ -1,0 +1,99 @@
+/** Reads a node's data folder on its host. */
+import { createWriteStream } from 'node:fs';
+import { finished } from 'node:stream/promises';
+import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import type { DiskSurvey, SlotRange } from '../../../../cluster-node/contract/salvage.ts';
+import { type HostCall, loginFor } from '../../hosts/port/host-port.ts';
+import type { Login } from '../../hosts/port/transport.ts';
+import type { CommandLog } from '../../state/audit/command-log.ts';
+import type { StoredCluster, StoredHost, StoredMember } from '../../state/store/records.ts';
+import type { ClusterContext } from '../install/host/context.ts';
+import { placeOf } from '../install/host/look.ts';
+import { dataDirOf } from '../install/plan/desired.ts';
+import { readEntries, readHostFile, type SalvageInput, surveyData } from './salvage-scripts.ts';
+
+/** A member's host, connected. */
+export interface NodeOnHost {
+  readonly cluster: StoredCluster;
+  readonly member: StoredMember;
+  readonly host: StoredHost;
+  readonly place: HostPlace;
+  readonly dataDir: string;
+  readonly login: Login;
+}
+
+/** A node's data folder, or one that is laid out like it. */
+export interface Folder {
+  readonly on: NodeOnHost;
+  readonly path: string;
+}
+
+export interface Reading {
+  readonly signal: AbortSignal;
+  readonly log?: CommandLog | undefined;
+}
+
+/** Throws SshError, FailureError. */
+export async function reachNode(
+  parts: ClusterContext,
+  { cluster, member }: { cluster: StoredCluster; member: StoredMember },
+  signal: AbortSignal,
+): Promise<NodeOnHost> {
+  const host = parts.hosts.get(member.hostId);
+  const login = loginFor(cluster, host);
+  await parts.port.connect(login, signal);
+  const { home } = host.facts ?? (await parts.port.gather(host.hostId, signal)).facts;
+  const place = placeOf(cluster, home);
+  return {
+    cluster,
+    member,
+    host,
+    place,
+    login,
+    dataDir: dataDirOf({ place, member, dataFolder: member.dataFolder }),
+  };
+}
+
+/** Its times are not late by this computer's clock. Throws SshError. */
+export async function surveyFolder(parts: ClusterContext, folder: Folder, at: Reading): Promise<DiskSurvey> {
+  const survey = await parts.port.read(surveyData, inputOf(parts, folder), callFor(folder, at));
+  const nowUnixMs = parts.clock();
+  // A clock that is behind may have been right then, and stood still since. So no time is moved forward.
+  const aheadMs = Math.max(0, survey.nowUnixMs - nowUnixMs);
+  const caughtUp = survey.caughtUp.map((one) => ({ ...one, atUnixMs: one.atUnixMs - aheadMs }));
+  return { ...survey, caughtUp, nowUnixMs };
+}
+
+/** Copies a file of the folder, or values of its log, to this computer. Throws SshError. */
+export async function download(
+  parts: ClusterContext,
+  { folder, what, to }: { folder: Folder; what: { file: string } | { slots: readonly SlotRange[] }; to: string },
+  at: Reading & { readonly onBytes: (bytes: number) => void },
+): Promise<void> {
+  const file = createWriteStream(to, { mode: 0o600 });
+  const written = finished(file);
+  written.catch(() => undefined);
+  const progress = setInterval(() => at.onBytes(file.bytesWritten), 500);
+  try {
+    const call = { ...callFor(folder, at), stdoutTo: file };
+    if ('file' in what) await parts.port.read(readHostFile, `${folder.path}/${what.file}`, call);
+    else await parts.port.read(readEntries, { ...inputOf(parts, folder), slots: what.slots }, call);
+    await written;
+  } finally {
+    clearInterval(progress);
+    file.destroy();
+  }
+}
+
+function callFor({ on: { login }, path }: Folder, { signal, log }: Reading): HostCall {
+  return { login, signal, log, what: `read ${path}` };
+}
+
+function inputOf({ resources }: ClusterContext, { on: { cluster, place, member }, path }: Folder): SalvageInput {
+  return {
+    source: { dataDir: path, stateDir: place.node(member.nodeId).stateDir },
+    place,
+    runtimeVersion: cluster.runtimeVersion,
+    programPath: resources.nodeBundlePath,
+  };
+}

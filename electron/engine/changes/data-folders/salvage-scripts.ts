@@ -1,0 +1,109 @@
+/**
+ * Scripts that read a data folder. `synod-node salvage` is this console's program and is sent on standard input. So it
+ * works on a host with an earlier release or a read-only disk, and leaves nothing there.
+ */
+import { readFile } from 'node:fs/promises';
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
+import { type HostPlace, SET_ASIDE_PREFIX } from '../../../../cluster-node/contract/host-layout.ts';
+import {
+  type DiskSurvey,
+  diskSurveySchema,
+  FORMER_SUPERBLOCK,
+  type SalvageSource,
+  type SlotRange,
+  SUPERSEDED_FILE,
+  salvageArguments,
+} from '../../../../cluster-node/contract/salvage.ts';
+import { snapshotRevisionIn } from '../../../../cluster-node/contract/snapshot-preamble.ts';
+import { noOutput, type ReadingScript, type Shell } from '../../hosts/port/script.ts';
+import { sh, shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+
+export interface SalvageInput {
+  readonly source: SalvageSource;
+  readonly place: HostPlace;
+  readonly runtimeVersion: string;
+  /** The node's program on this computer. */
+  readonly programPath: string;
+}
+
+/** A damaged disk may try one block for minutes. */
+const limits = { patienceMs: 180_000 };
+const HEAD_BYTES = 32 * 1024;
+
+export const surveyData: ReadingScript<SalvageInput, DiskSurvey> = {
+  name: 'surveyData',
+  effect: 'reads',
+  limits,
+  shell: (input) => salvage(input, salvageArguments.survey(input.source)),
+  read: (stdout) => diskSurveySchema.parse(JSON.parse(stdout)),
+};
+
+/** Writes the values of these slots to `stdoutTo`. */
+export const readEntries: ReadingScript<SalvageInput & { readonly slots: readonly SlotRange[] }, void> = {
+  name: 'readEntries',
+  effect: 'reads',
+  limits,
+  shell: (input) => salvage(input, salvageArguments.entries(input.source, input.slots)),
+  read: noOutput,
+};
+
+/** Writes the file at this path to `stdoutTo`. */
+export const readHostFile: ReadingScript<string, void> = {
+  name: 'readFile',
+  effect: 'reads',
+  limits,
+  shell: (path) => ({ command: sh`cat -- ${path}` }),
+  read: noOutput,
+};
+
+/** The revisions in the headers of a data folder's snapshots. */
+export const snapshotRevisions: ReadingScript<string, number[]> = {
+  name: 'snapshotRevisions',
+  effect: 'reads',
+  limits: { patienceMs: limitMs.doubtfulDisk },
+  shell: (dataDir) => `for file in ${shellQuote(dataDir)}/snapshots/*.snapshot; do
+  [ ! -f "$file" ] || { head -c ${HEAD_BYTES} -- "$file" | base64 -w 0; echo; }
+done\n`,
+  read: (stdout) => stdout.split('\n').flatMap((line) => snapshotRevisionIn(Buffer.from(line, 'base64')) ?? []),
+};
+
+/** The folders that hold a node's data. During a move, that is the one that ends with ".moved". */
+export const listDataFolders: ReadingScript<
+  { readonly dataDir: string; readonly withSetAside: boolean },
+  { readonly paths: readonly string[]; readonly isWritable: boolean; readonly supersededBy: string | undefined }
+> = {
+  name: 'listDataFolders',
+  effect: 'reads',
+  // A disk that does not list a folder in this time hangs.
+  limits: { patienceMs: limitMs.doubtfulDisk },
+  shell: ({ dataDir, withSetAside }) => `data=${shellQuote(dataDir)}
+for folder in "$data" "$data.moved" ${withSetAside ? `"$data"/${SET_ASIDE_PREFIX}*` : ''}; do
+  [ ! -e "$folder" ] || ls -- "$folder/" >/dev/null || exit 1
+  for name in superblock ${FORMER_SUPERBLOCK} log snapshots; do
+    [ ! -e "$folder/$name" ] || { printf 'folder\\t%s\\n' "$folder"; break; }
+  done
+done
+printf 'superseded\\t%s\\n' "$(head -n 1 "$data/${SUPERSEDED_FILE}" 2>/dev/null)"
+while [ ! -e "$data" ]; do data=$(dirname -- "$data"); done
+[ ! -w "$data" ] || echo writable
+`,
+  read: (stdout) => {
+    const lines = stdout.split('\n');
+    const paths = lines.flatMap((line) => /^folder\t(.+)$/.exec(line)?.[1] ?? []);
+    return { paths, isWritable: lines.includes('writable'), supersededBy: /^superseded\t(.+)$/m.exec(stdout)?.[1] };
+  },
+};
+
+async function salvage({ place, runtimeVersion, programPath }: SalvageInput, words: readonly string[]): Promise<Shell> {
+  const [root = ''] = place.roots;
+  const bundle = await readFile(programPath, 'utf8');
+  // Wrapped in a function, because the names of a script on standard input would be global.
+  const packed = await promisify(gzip)(`(function () {${bundle.replace(/^#!.*/, '')}\n})();\n`);
+  return {
+    // An interrupted upgrade may have left another runtime than the cluster's.
+    command: sh`for node in ${place.runtime(runtimeVersion)} ${root}/runtime/*/node; do [ ! -x "$node" ] || exec "$node" - ${words}; done; echo ${`the Node runtime is missing in ${root}/runtime`} >&2; exit 1`,
+    stdin: `eval(String(require('zlib').gunzipSync(Buffer.from('${packed.toString('base64')}', 'base64'))));\n`,
+  };
+}

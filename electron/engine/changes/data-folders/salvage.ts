@@ -1,0 +1,136 @@
+/** Turns what disks hold into one snapshot file on this computer, with which a generation can begin. */
+import { execFile } from 'node:child_process';
+import { mkdir, open, rename, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import { firstConfiguration } from '../../../../cluster-node/contract/configuration.ts';
+import {
+  type BuildOrder,
+  type DiskSurvey,
+  type Salvaged,
+  salvageArguments,
+  salvagedSchema,
+} from '../../../../cluster-node/contract/salvage.ts';
+import { syncFolder } from '../../state/computer/private-files.ts';
+import { FailureError, isAbort } from '../../state/failures/failure.ts';
+import type { StepReport } from '../../state/operations/operations.ts';
+import { transferReport } from '../../state/operations/transfer.ts';
+import { loggedOf, type StoredCluster } from '../../state/store/records.ts';
+import { readBackup } from '../backup/backup-file.ts';
+import type { ClusterContext } from '../install/host/context.ts';
+import { type Choice, planSalvage, type SalvagePlan } from '../install/plan/salvage-plan.ts';
+import { download, type Folder, type Reading } from './read-folder.ts';
+
+export interface Disk {
+  readonly memberSlot: number;
+  readonly survey: DiskSurvey;
+  /** A backup or a seed on this computer counts as a disk that has only a snapshot. */
+  readonly source: Folder | { readonly backup: string } | { readonly seed: string; readonly revisionBump: number };
+}
+
+/** The disks must be of one generation. `isComplete` holds only for the cluster's present one. */
+export function planOf(
+  { store }: ClusterContext,
+  cluster: StoredCluster,
+  disks: readonly Disk[],
+  choice: Choice = {},
+): SalvagePlan<Disk> {
+  const founders = cluster.founders.length > 0 ? cluster.founders : store.listMembers(cluster.clusterId).map(loggedOf);
+  return planSalvage(disks, firstConfiguration(founders), choice);
+}
+
+/** The file `to` appears whole or not at all. Throws SshError, FailureError `notSalvaged`. */
+export async function writeSalvaged(
+  parts: ClusterContext,
+  { plan, to }: { plan: SalvagePlan<Disk>; to: string },
+  at: Reading & { readonly report: StepReport },
+): Promise<Salvaged> {
+  const work = join(dirname(to), 'salvage');
+  await rm(work, { recursive: true, force: true });
+  await mkdir(work, { recursive: true, mode: 0o700 });
+  try {
+    const inputs = await fetchInputs(parts, { plan, work }, at);
+    const built = join(work, 'built');
+    const salvaged = await build(parts, { ...inputs, empty: plan.empty, upTo: plan.upTo, to: built }, at.signal);
+    await rename(built, to);
+    await syncFolder(dirname(to));
+    return salvaged;
+  } finally {
+    await rm(work, { recursive: true, force: true });
+  }
+}
+
+async function fetchInputs(
+  parts: ClusterContext,
+  { plan: { base, takes }, work }: { plan: SalvagePlan<Disk>; work: string },
+  at: Reading & { readonly report: StepReport },
+): Promise<Pick<BuildOrder, 'snapshot' | 'revisionBump' | 'entries'>> {
+  let snapshot: string | null = null;
+  let revisionBump: number | undefined;
+  const entries: string[] = [];
+  const reading = (totalBytes: number | null = null) => {
+    const tell = transferReport(at.report);
+    return { ...at, onBytes: (sentBytes: number) => tell({ sentBytes, totalBytes }) };
+  };
+  if (base?.survey.snapshot) {
+    const { source } = base;
+    snapshot = 'seed' in source ? source.seed : join(work, 'snapshot');
+    if ('seed' in source) revisionBump = source.revisionBump;
+    else if ('backup' in source) await extract(source.backup, snapshot);
+    else
+      await download(
+        parts,
+        { folder: source, what: base.survey.snapshot, to: snapshot },
+        reading(base.survey.snapshot.bytes),
+      );
+  }
+  for (const [{ source }, slots] of takes) {
+    if (slots.length === 0 || !('on' in source)) continue;
+    const to = join(work, `entries-${entries.length}`);
+    await download(parts, { folder: source, what: { slots }, to }, reading());
+    entries.push(to);
+  }
+  return { snapshot, revisionBump, entries };
+}
+
+async function extract(backup: string, to: string): Promise<void> {
+  const file = await open(to, 'w', 0o600);
+  try {
+    await readBackup(backup, (bytes) => file.writeFile(bytes));
+  } finally {
+    await file.close();
+  }
+}
+
+/** A process of its own, because it holds all keys in memory and the engine does not link the node's state machine. */
+export async function build({ resources }: ClusterContext, order: BuildOrder, signal: AbortSignal): Promise<Salvaged> {
+  const { nodeExecutable, nodeBundlePath } = resources;
+  const ran = promisify(execFile)(nodeExecutable, [nodeBundlePath, ...salvageArguments.build(order)], {
+    signal,
+    windowsHide: true,
+  });
+  try {
+    return salvagedSchema.parse(JSON.parse((await ran).stdout));
+  } catch (cause) {
+    if (isAbort(cause)) throw cause;
+    const { stderr = '' } = cause as { stderr?: string };
+    const said = stderr.trim().split('\n').at(-1) || `it ended with ${ran.child.signalCode ?? ran.child.exitCode}`;
+    throw new FailureError(
+      {
+        kind: 'notSalvaged',
+        command: `${nodeExecutable} ${nodeBundlePath} salvage build`,
+        exitCode: ran.child.exitCode,
+        stderr,
+        message: `This computer could not build a snapshot from the disks: ${said}. No data was touched.`,
+        nextStep:
+          "It needs as much memory as a node, and space in the state folder for the nodes' data twice. Make room, then run this again.",
+      },
+      { cause },
+    );
+  }
+}
+
+/** The name of the node that has this disk. null: it is a file on this computer. */
+export function nodeNameOf({ source }: Disk): string | null {
+  return 'on' in source ? source.on.member.name : null;
+}

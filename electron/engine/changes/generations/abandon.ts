@@ -1,0 +1,228 @@
+/**
+ * Abandons a restore or recovery that did not finish. Once its generation has begun, only the disks of all its nodes
+ * can show that it has acknowledged nothing, and they show it for good only after these nodes can no longer start.
+ */
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { isUnproven, unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
+import { FailureError, failureOf, isAbort } from '../../state/failures/failure.ts';
+import { type Advice, advice, asNextStep } from '../../state/failures/pure/advice.ts';
+import {
+  addressOf,
+  hasMoved,
+  type ReseedOrder,
+  type StoredCluster,
+  type StoredMember,
+} from '../../state/store/records.ts';
+import { type NodeOnHost, reachNode, surveyFolder } from '../data-folders/read-folder.ts';
+import { allHosts } from '../install/cluster/all-hosts.ts';
+import { wishesOf } from '../install/cluster/planning.ts';
+import { type ClusterStep, type ClusterWork, type ProvisioningParts, WHOLE } from '../install/cluster/rollout.ts';
+import { stepName } from '../install/host/host-apply.ts';
+import { lookAtHost } from '../install/host/look.ts';
+import type { HostStep } from '../install/plan/host-plan.ts';
+import { generationIn } from '../install/plan/set-aside.ts';
+import { runsOf } from '../runner/admission.ts';
+import type { Change } from '../runner/change.ts';
+import { runOnNode, stopGeneration as stopOnHost } from './fence.ts';
+import { beforeOrder, generationIdOfOrder } from './order.ts';
+import { continueGeneration, markAs, markIncomplete } from './phases.ts';
+import { takingBack } from './take-back.ts';
+
+interface Abandon {
+  readonly clusterId: string;
+  /** The cluster's stored order. */
+  readonly order: ReseedOrder;
+  readonly signal: AbortSignal;
+}
+
+export interface AbandonFacts {
+  readonly cluster: StoredCluster;
+  readonly members: readonly StoredMember[];
+  /** Both are empty unless the generation has begun. `away`: names of the hosts that do not answer. */
+  readonly nodes: readonly NodeOnHost[];
+  readonly away: readonly string[];
+}
+
+/** Fails with `refused` if the generation has served or may have. */
+export const abandonment: Change<Abandon, AbandonFacts, ProvisioningParts> = {
+  name: 'abandonReseed',
+  async observe(parts, { clusterId, signal }) {
+    const cluster = parts.store.cluster(clusterId);
+    const members = parts.store.listMembers(clusterId);
+    const asked = hasBegun(cluster) ? members : [];
+    const ends = await Promise.allSettled(asked.map((member) => reachNode(parts, { cluster, member }, signal)));
+    signal.throwIfAborted();
+    const nodes = ends.flatMap((end) => (end.status === 'fulfilled' ? end.value : []));
+    const away = asked.filter((_, at) => ends[at]?.status === 'rejected');
+    return { cluster, members, nodes, away: away.map(({ hostId }) => parts.hosts.get(hostId).name) };
+  },
+  plan({ order }, facts) {
+    const { cluster, members, nodes, away } = facts;
+    const isBegun = hasBegun(cluster);
+    const back = takingBack(isBegun ? withAllFenced(order, members) : order);
+    const what = order.command.kind === 'recover' ? 'recovery' : 'restore';
+    return {
+      kind: 'membersChange',
+      title: `Abandon the unfinished change of ${cluster.name}`,
+      cluster,
+      obstacle: away.length === 0 ? null : cannotTell(order, facts),
+      // It is always part of an operation that keeps other changes out.
+      conflictsWith: () => false,
+      unfinished: 'judged',
+      lock: 'some',
+      steps: [...(isBegun ? stopGeneration(order, nodes) : []), ...back.steps],
+      outcome: (work) =>
+        `The ${what} of ${cluster.name} is abandoned. The nodes have the data from before.${back.sayLeft(work)}`,
+      onFailure(work, error) {
+        if (work.claim.isTaken) markIncomplete(work);
+        return error;
+      },
+    };
+  },
+};
+
+/** Asks no host, because the steps do not depend on their answers. */
+export function previewAbandonment(cluster: StoredCluster): string[] {
+  const { clusterId, order, lifecycle } = cluster;
+  if (!order || lifecycle === 'destroying') return [];
+  const { signal } = new AbortController();
+  return runsOf(abandonment.plan({ clusterId, order, signal }, { cluster, members: [], nodes: [], away: [] }));
+}
+
+function hasBegun(cluster: StoredCluster): boolean {
+  const stage = unfinishedReseed(cluster)?.stage;
+  return stage === 'begun' || stage === 'served';
+}
+
+/** A node whose host was away has stood down if it has met the generation. */
+function withAllFenced(order: ReseedOrder, members: readonly StoredMember[]): ReseedOrder {
+  const others = members.filter(({ nodeId }) => !order.fenced.some((one) => one.nodeId === nodeId));
+  return { ...order, fenced: [...order.fenced, ...others.map(({ nodeId }) => ({ nodeId, didRun: true }))] };
+}
+
+function insteadOfAbandoning({ command }: ReseedOrder, cluster: StoredCluster, hasMajority: boolean): Advice {
+  return command.kind === 'recover' || !hasMajority
+    ? advice('Otherwise recover the cluster from the nodes that are left.', {
+        kind: 'recoverCluster',
+        cluster: cluster.name,
+      })
+    : advice('Otherwise continue it, and then go back to the data from before.', {
+        kind: 'continueChange',
+        cluster: cluster.name,
+        command,
+      });
+}
+
+function cannotTell(order: ReseedOrder, { cluster, members, away }: AbandonFacts): FailureError {
+  return new FailureError({
+    kind: 'refused',
+    message: `It is unknown whether the new data of ${cluster.name} has taken writes: ${listed(away)} cannot be reached. Nothing was changed.`,
+    ...asNextStep(
+      advice(`Bring ${listed(away)} back, then abandon it again.`, { kind: 'checkHosts', hosts: [...away] }),
+      insteadOfAbandoning(order, cluster, away.length < members.length / 2),
+    ),
+  });
+}
+
+/** Looks before and after the stop. If a write came in between, the nodes go on with the new data. */
+function stopGeneration(order: ReseedOrder, nodes: readonly NodeOnHost[]): ClusterStep[] {
+  let isUsed = false;
+  const look = (title: string): ClusterStep => ({
+    title,
+    risk: 'none',
+    run: async (work) => (isUsed = await mayHaveServed(work, order, nodes)),
+  });
+  const ifUsed = (step: ClusterStep): ClusterStep => ({
+    ...step,
+    applies: (work) => isUsed && step.applies?.(work) !== false,
+  });
+  const refuse = ifUsed({
+    title: 'Refuse to lose new writes',
+    risk: 'none',
+    run: (work) => Promise.reject(hasServed(work, order)),
+  });
+  const stop = (work: ClusterWork, on: NodeOnHost) =>
+    work.run.step({ ...stepName(on.host, 'Stop node'), verb: 'stop' }, () => stopForGood(work, order, on));
+  return [
+    look('Look for new writes'),
+    refuse,
+    markAs('provisioning'),
+    {
+      title: 'Stop the nodes of the new generation',
+      risk: 'stopsVoter',
+      says: 'stop the nodes, unless the new data has taken a write',
+      run: (work) => allHosts(nodes, async (on) => void (await stop(work, on))),
+    },
+    look('Look for writes that came before the stop'),
+    ...[...continueGeneration(), markAs('provisioned')].map(ifUsed),
+    refuse,
+  ];
+}
+
+async function mayHaveServed(work: ClusterWork, order: ReseedOrder, nodes: readonly NodeOnHost[]): Promise<boolean> {
+  const { parts, cluster, claim, log } = work;
+  const { seed, hasServed: isKnown } = cluster.beginnings?.at(-1) ?? {};
+  if (isKnown || seed === undefined) return true;
+  const { found } = await claim.run.step({ ...WHOLE, step: 'Look for new writes' }, async () => {
+    const reading = { signal: claim.run.signal, log };
+    const survey = (on: NodeOnHost) =>
+      surveyFolder(parts, { on, path: on.dataDir }, reading).catch((error: unknown) => {
+        throw isAbort(error) ? error : cannotRead(order, on, error);
+      });
+    const surveys = await Promise.all(nodes.map(survey));
+    const some = surveys
+      .filter(({ generationId }) => generationId === generationIdOfOrder(cluster, order))
+      // A write is on the disks of a majority before it is acknowledged, in a slot after the seed's.
+      .some(({ chosenUpTo, accepted, damaged }) => chosenUpTo > seed.slot || accepted.length + damaged.length > 0);
+    return { state: 'succeeded', detail: some ? 'there are some' : 'there are none', found: some };
+  });
+  return found;
+}
+
+function cannotRead(order: ReseedOrder, { cluster, host }: NodeOnHost, cause: unknown): FailureError {
+  const failure = failureOf(cause, { host: host.name });
+  const message = `It is unknown whether the new data of ${cluster.name} has taken writes, because it cannot be read on ${host.name}: ${failure.message}`;
+  const nextStep = asNextStep('If that can be mended, abandon it again.', insteadOfAbandoning(order, cluster, true));
+  return new FailureError({ ...failure, message, ...nextStep }, { cause });
+}
+
+function hasServed({ cluster: { name } }: ClusterWork, { command }: ReseedOrder): FailureError {
+  return new FailureError({
+    kind: 'refused',
+    message: `The new data of ${name} has taken writes, which abandoning would lose. They are kept.`,
+    ...asNextStep(
+      advice('Continue the change. Afterwards you can go back to the data from before.', {
+        kind: 'continueChange',
+        cluster: name,
+        command,
+      }),
+    ),
+  });
+}
+
+/** With its configuration from before, a node refuses the new generation's data. Continuing writes the new one again. */
+async function stopForGood({ parts, cluster, claim, log }: ClusterWork, order: ReseedOrder, on: NodeOnHost) {
+  const { member, place } = on;
+  const reading = { signal: claim.run.signal, log };
+  const node = place.node(member.nodeId);
+  const before = beforeOrder(parts.store, cluster, order);
+  const members = before.nodes.filter(({ isLeaving }) => !isLeaving);
+  const wish = (await wishesOf(parts, before.cluster, members)).find((one) => one.member.nodeId === member.nodeId);
+  // A former member that the recovery has brought back has no configuration to return to.
+  let configure: HostStep[] | null = null;
+  if (wish) {
+    const { steps, observed } = await lookAtHost(
+      parts,
+      { ...wish, moved: members.filter(hasMoved).map(addressOf) },
+      reading,
+    );
+    if (generationIn(observed.contents.get(node.config)) !== order.generation.number)
+      return { state: 'unchanged', detail: `${member.name} has not got the new data` } as const;
+    configure = steps.filter(({ resource }) => resource.kind === 'file' && resource.path === node.config);
+  }
+  const { generation = { number: 1, startedAtUnixMs: cluster.createdAtUnixMs } } = before.cluster;
+  const votedIn = wish && !isUnproven(before.cluster) ? generation : undefined;
+  const input = { node: on, steps: configure, votedIn, fence: claim.fence(place) };
+  await runOnNode(parts, { script: stopOnHost, input }, { ...reading, on, what: `stop ${member.name}` });
+  return { state: 'succeeded', detail: `${member.name} is stopped` } as const;
+}

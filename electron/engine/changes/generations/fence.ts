@@ -1,0 +1,211 @@
+/**
+ * Scripts that keep a node from starting on superseded data, and that take this back. A node of this release refuses a
+ * folder with the note. One of an earlier release knows no generations, but refuses to start without its superblock.
+ */
+import { BACKUP_FOLDER } from '../../../../cluster-node/contract/backups.ts';
+import { type GenerationId, parseGenerationId } from '../../../../cluster-node/contract/generation.ts';
+import {
+  birthOf,
+  type HostPlace,
+  SET_ASIDE_PREFIX,
+  setAsideIn,
+} from '../../../../cluster-node/contract/host-layout.ts';
+import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
+import type { HostPort } from '../../hosts/port/host-port.ts';
+import { noOutput, type Script } from '../../hosts/port/script.ts';
+import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+import type { NodeOnHost, Reading } from '../data-folders/read-folder.ts';
+import type { LockFence } from '../install/host/lock-fence.ts';
+import { scriptFailure } from '../install/host/script-failure.ts';
+import { hostScript, stepScript, stopLines } from '../install/host/step-script.ts';
+import { seedPath } from '../install/plan/desired.ts';
+import type { HostStep } from '../install/plan/host-plan.ts';
+
+interface Node {
+  readonly place: HostPlace;
+  readonly member: { readonly nodeId: string };
+  readonly dataDir: string;
+}
+
+export interface FenceInput {
+  readonly node: Node;
+  readonly generationId: string;
+  /** null: the host is not locked. */
+  readonly fence: LockFence | null;
+}
+
+const limits = { patienceMs: limitMs.queuedScript };
+const FENCED = 'fenced';
+
+/** `what` is for the audit and for failures. Throws SshError, FailureError. */
+export function runOnNode<Input, Output>(
+  { port }: { readonly port: HostPort },
+  { script, input }: { readonly script: Script<Input, Output>; readonly input: Input },
+  { on, what, signal, log }: Reading & { readonly on: NodeOnHost; readonly what: string },
+): Promise<Output> {
+  return port
+    .run(script, input, { login: on.login, signal, log, what })
+    .catch((error: unknown) => Promise.reject(scriptFailure(error, { host: on.host.name, what })));
+}
+
+/** Shell words that print the number of the generation in this configuration file. Nothing: the first. */
+export function configuredGeneration(config: string): string {
+  return `cat ${shellQuote(config)} 2>/dev/null | tr -d ' \\n' | sed -n 's/.*"generation":{"number":\\([0-9]*\\).*/\\1/p'`;
+}
+
+/**
+ * Stops the node and fences its data. The note comes before the stop, so that nothing starts the node in between.
+ * `onlyBelow`: does nothing and returns false unless the node is configured for an earlier generation than this.
+ */
+export const fenceData: Script<FenceInput & { readonly onlyBelow?: number }, boolean> = {
+  name: 'fenceData',
+  effect: 'changes',
+  limits,
+  shell: fenceScript,
+  read: (stdout) => stdout.split('\n').includes(FENCED),
+};
+
+export function fenceScript({ node, generationId, fence, onlyBelow }: FenceInput & { onlyBelow?: number }): string {
+  const { place, member } = node;
+  const paths = place.node(member.nodeId);
+  const guard =
+    onlyBelow === undefined
+      ? ''
+      : `own=$(${configuredGeneration(paths.config)})\n[ "\${own:-1}" -lt ${onlyBelow} ] || exit 0`;
+  const lines = [
+    guard,
+    writeNote(node, generationId),
+    stopLines(place.name, paths),
+    hideSuperblock(node),
+    `echo ${FENCED}`,
+  ];
+  return hostScript(lines, { place: place.name, fence });
+}
+
+interface StopInput {
+  readonly node: Node;
+  /** They write the configuration from before. null: the node had none, so the file is deleted. */
+  readonly steps: readonly HostStep[] | null;
+  readonly fence: LockFence;
+  /** The generation from before, if it has served. */
+  readonly votedIn?: Pick<GenerationId, 'number' | 'startedAtUnixMs'> | undefined;
+}
+
+/** Gives the node its configuration from before, then stops it. */
+export const stopGeneration: Script<StopInput> = {
+  name: 'stopGeneration',
+  effect: 'changes',
+  limits,
+  shell: ({ node, steps, fence, votedIn }) => {
+    const { place, member } = node;
+    const paths = place.node(member.nodeId);
+    const at = { place: place.name, runDir: paths.runDir, fence };
+    const note = votedIn === undefined ? '' : hostScript([noteLostData(node, votedIn)], at);
+    const configure = steps === null ? hostScript([`rm -f -- ${shellQuote(paths.config)}`], at) : stepScript(steps, at);
+    return `${note}${configure}${hostScript([stopLines(place.name, paths)], at)}`;
+  },
+  read: noOutput,
+};
+
+/** A note of a first start that fits no disk. */
+export function lostBirth(nodeId: string, bornAtUnixMs: number): string {
+  return `${JSON.stringify({ nodeId, incarnation: 'lost', bornAtUnixMs })}\n`;
+}
+
+/**
+ * The order may have installed the node on a host that was emptied. With its configuration from before it would take
+ * its next start for its first, and a majority of such nodes would serve an empty store.
+ */
+function noteLostData({ place, member, dataDir }: Node, votedIn: NonNullable<StopInput['votedIn']>): string {
+  const birth = shellQuote(birthOf(place.node(member.nodeId), votedIn.number));
+  const text = shellQuote(lostBirth(member.nodeId, votedIn.startedAtUnixMs));
+  return `data=${shellQuote(dataDir)}
+for kept in ${birth} "$data/${FORMER_SUPERBLOCK}" "$data"/${SET_ASIDE_PREFIX}*/log; do [ ! -e "$kept" ] || return 0; done
+(umask 022; set -C; printf %s ${text} > ${birth})
+sync ${birth} "$(dirname ${birth})"`;
+}
+
+/** A full disk may lack the note. The missing superblock is then the only fence. */
+function writeNote({ dataDir }: Node, generationId: string): string {
+  const note = shellQuote(`${dataDir}/${SUPERSEDED_FILE}`);
+  return `(umask 022; set -C; rm -f -- ${note}; echo ${shellQuote(generationId)} > ${note} && sync ${note} ${shellQuote(dataDir)}) 2>/dev/null || true`;
+}
+
+function hideSuperblock({ dataDir }: Node): string {
+  return `data=${shellQuote(dataDir)}
+if [ -f "$data/superblock" ]; then
+  mv -f -- "$data/superblock" "$data/${FORMER_SUPERBLOCK}"
+  sync "$data"
+fi`;
+}
+
+/**
+ * Undoes on one node what was done for a generation that has acknowledged nothing: deletes its files, puts the data
+ * from before back, and takes its fence away unless `staysFenced`. It can be repeated, and be cut off anywhere.
+ */
+export const takeBackData: Script<FenceInput & { readonly staysFenced: boolean }> = {
+  name: 'takeBackData',
+  effect: 'changes',
+  limits,
+  shell: takeBackScript,
+  read: noOutput,
+};
+
+export function takeBackScript({
+  node,
+  generationId,
+  fence,
+  staysFenced,
+}: FenceInput & { staysFenced: boolean }): string {
+  const { place, member, dataDir } = node;
+  const generation = parseGenerationId(generationId);
+  const ofGeneration = [birthOf(place.node(member.nodeId), generation.number), seedPath(place, member.nodeId)];
+  const lines = [
+    `data=${shellQuote(dataDir)}; id=${shellQuote(generationId)}`,
+    '[ -d "$data" ] || return 0',
+    findSetAside(node, generation),
+    deleteGeneration,
+    `rm -f -- ${ofGeneration.map(shellQuote).join(' ')}`,
+    putBack,
+    staysFenced ? hideSuperblock(node) : unfence,
+    'sync "$data"',
+  ];
+  return hostScript(lines, { place: place.name, fence });
+}
+
+/** The note of the fence went with the data that was set aside. */
+function findSetAside({ dataDir }: Node, { number }: GenerationId): string {
+  return `aside=${shellQuote(setAsideIn(dataDir, number - 1))}
+for note in "$data"/${SET_ASIDE_PREFIX}*/${SUPERSEDED_FILE}; do
+  ! grep -sqxF -- "$id" "$note" || aside=\${note%/*}
+done
+aside=\${aside%.part}`;
+}
+
+/** The superblock says whose files these are, so it goes last. A first start that was cut off has left none. */
+const deleteGeneration = `is_old() { [ -e "$data/superblock" ] || [ -e "$data/${FORMER_SUPERBLOCK}" ] || [ -e "$data/${SUPERSEDED_FILE}" ]; }
+if grep -sqaF -- "\\"$id\\"" "$data/superblock" || { [ -d "$aside" ] && ! is_old; }; then
+  for entry in "$data"/*; do
+    case "\${entry##*/}" in superblock|recorder|${BACKUP_FOLDER}|lost+found|${SET_ASIDE_PREFIX}*) ;; *) rm -rf -- "$entry" ;; esac
+  done
+  sync "$data"
+  rm -f -- "$data/superblock"
+fi`;
+
+/** While the folder's name ends with ".part", the data is partly in it and partly in the data folder. */
+const putBack = `if [ -d "$aside" ] && ! is_old; then mv -T -- "$aside" "$aside.part"; sync "$data"; fi
+if [ -d "$aside.part" ]; then
+  for entry in "$aside.part"/*; do
+    case "\${entry##*/}" in superblock|${SUPERSEDED_FILE}) ;; *) [ ! -e "$entry" ] || mv -T -- "$entry" "$data/\${entry##*/}" ;; esac
+  done
+  sync "$data"
+  for name in superblock ${SUPERSEDED_FILE}; do [ ! -e "$aside.part/$name" ] || mv -T -- "$aside.part/$name" "$data/$name"; done
+  rmdir -- "$aside.part"
+fi`;
+
+/** Another generation's fence stays. */
+const unfence = `if [ ! -s "$data/${SUPERSEDED_FILE}" ] || grep -qxF -- "$id" "$data/${SUPERSEDED_FILE}"; then
+  [ ! -f "$data/${FORMER_SUPERBLOCK}" ] || mv -T -- "$data/${FORMER_SUPERBLOCK}" "$data/superblock"
+  rm -f -- "$data/${SUPERSEDED_FILE}"
+fi`;

@@ -1,0 +1,23 @@
+/** Says what is left to do for the hosts without which a generation has started. */
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { isServing } from '../../monitoring/status/cluster-status.ts';
+import { type Advice, advice, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
+import { memberOn } from '../install/cluster/emptied.ts';
+import type { Rollout } from '../install/cluster/rollout.ts';
+import { sayEmptied } from '../install/plan/emptied-hosts.ts';
+
+/** Each sentence follows a space. Also recommends the remedies. */
+export function sayHostsLeftOut(rollout: Rollout): string {
+  const { cluster, emptied, run } = rollout;
+  const ways = adviceForAway(rollout);
+  if (emptied.length > 0) ways.push(sayEmptied(cluster.name, emptied.map(memberOn), 'replace'));
+  if (ways.length > 0) run.recommend(remediesOf(ways).remedies ?? []);
+  return ways.map((way) => ` ${textOf(way)}`).join('');
+}
+
+function adviceForAway({ parts, away, cluster }: Rollout): Advice[] {
+  if (away.length === 0 || isServing(parts.nodes.status(cluster.clusterId)) === false) return [];
+  const hosts = listed(away.map(({ wish }) => wish.host.name));
+  const text = `${hosts} did not answer. The other nodes refuse the old data there: apply the plan when ${away.length === 1 ? 'it is' : 'they are'} back.`;
+  return [advice(text, { kind: 'applyPlan', cluster: cluster.name })];
+}

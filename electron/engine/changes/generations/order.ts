@@ -1,0 +1,55 @@
+/** The stored order of a restore or recovery: what was commanded, and what abandoning it goes back to. */
+import { generationIdOf, nextGeneration } from '../../../../cluster-node/contract/generation.ts';
+import { nodeAddressesOf } from '../../../contract/host-network.ts';
+import type { ReseedCommand } from '../../../contract/reseed-command.ts';
+import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
+import { movedTo, type ReseedOrder, type StoredCluster } from '../../state/store/records.ts';
+import type { FleetStore } from '../../state/store/store.ts';
+
+/** Stores nothing. An order that was interrupted before its generation began is taken up, with the nodes that it fenced. */
+export function orderOf(
+  store: FleetStore,
+  clusterId: string,
+  at: { command: ReseedCommand; nowUnixMs: number },
+): ReseedOrder {
+  const cluster = store.cluster(clusterId);
+  const { command } = at;
+  if (cluster.order && unfinishedReseed(cluster)?.stage === 'stopping') return { ...cluster.order, command };
+  const nodes = store.listNodes(clusterId);
+  const { lifecycle, runtimeVersion, releaseVersion, founders, generation, unmanaged } = cluster;
+  return {
+    command,
+    generation: nextGeneration(cluster, nodes, at.nowUnixMs),
+    fenced: [],
+    ...(cluster.order && !cluster.order.abandon && { replaced: withReplaced(cluster.order) }),
+    before: { lifecycle, runtimeVersion, releaseVersion, founders, generation, unmanaged, nodes },
+  };
+}
+
+function withReplaced({ replaced = [], ...order }: ReseedOrder): NonNullable<ReseedOrder['replaced']> {
+  return [order, ...replaced];
+}
+
+/** The order that is unfinished again once this one is abandoned. */
+export function replacedBy({ replaced = [] }: ReseedOrder): ReseedOrder | undefined {
+  const [newest, ...others] = replaced;
+  return newest && { ...newest, replaced: others };
+}
+
+export function generationIdOfOrder({ clusterId }: StoredCluster, { generation }: ReseedOrder): string {
+  return generationIdOf({ clusterId, generation });
+}
+
+/** The cluster and its nodes as they were before the order. Hosts that have moved since stay where they are. */
+export function beforeOrder(store: FleetStore, cluster: StoredCluster, order: ReseedOrder) {
+  const { nodes, ...fields } = order.before;
+  const beginnings = cluster.beginnings?.filter(({ generation }) => generation < order.generation.number);
+  const { generation, unmanaged } = fields;
+  return {
+    cluster: { ...cluster, ...fields, generation, unmanaged, beginnings: beginnings?.length ? beginnings : undefined },
+    nodes: store.listNodes(cluster.clusterId).map((now) => {
+      const was = nodes.find(({ nodeId }) => nodeId === now.nodeId);
+      return was ? movedTo({ ...was, clusterId: now.clusterId, hostId: now.hostId }, nodeAddressesOf(now), false) : now;
+    }),
+  };
+}

@@ -1,0 +1,231 @@
+/**
+ * The steps that begin a cluster's next generation: the same nodes start again from one snapshot, the seed, and their
+ * data is set aside. Restoring in place, going back and recovering are lists of them.
+ *
+ * The order is stored before the first node stops, and each node's data is fenced as it stops. So from then on no node
+ * takes a write that the seed lacks, whatever starts it. `begin` makes the new generation the desired state.
+ * Until that has served, the order can be abandoned.
+ */
+
+import { majorityOf } from '../../../../cluster-node/contract/configuration.ts';
+import type { ReseedCommand } from '../../../contract/reseed-command.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+import type { StepResult } from '../../state/operations/operations.ts';
+import {
+  asFounder,
+  type Beginning,
+  generationOf,
+  type ReseedOrder,
+  type StoredCluster,
+  type StoredHost,
+  type StoredMember,
+} from '../../state/store/records.ts';
+import { reachNode } from '../data-folders/read-folder.ts';
+import { allHosts } from '../install/cluster/all-hosts.ts';
+import { leaveOutEmptied } from '../install/cluster/emptied.ts';
+import { checkHosts } from '../install/cluster/hosts-away.ts';
+import * as phase from '../install/cluster/phases.ts';
+import { wishesOf, withVersions } from '../install/cluster/planning.ts';
+import {
+  type ClusterStep,
+  type ClusterWork,
+  onAllHosts,
+  type Rollout,
+  rowsOn,
+  WHOLE,
+} from '../install/cluster/rollout.ts';
+import { hostStepsOf, stepName } from '../install/host/host-apply.ts';
+import { fenceData, runOnNode } from './fence.ts';
+import { generationIdOfOrder, orderOf } from './order.ts';
+
+const BEGIN = { ...WHOLE, step: 'Begin the generation' };
+
+export interface NextGeneration extends Pick<Beginning, 'seed' | 'revision'> {
+  /** The nodes that begin it. The other members become former members. Missing: all members. */
+  readonly nodeIds?: readonly string[];
+  /** The seed has every acknowledged write, so clients keep their leases. */
+  readonly isComplete?: boolean;
+}
+
+interface Reseed {
+  readonly command: ReseedCommand;
+  /** Those of the nodes that begin the generation. */
+  readonly hosts: readonly Pick<StoredHost, 'hostId' | 'name'>[];
+  readonly place: StoredCluster['place'];
+  readonly needs: 'all' | 'majority';
+  /** Asked when a step's turn comes, so that earlier steps may have made the seed. */
+  readonly next: () => NextGeneration;
+  /** Nodes that will be former members, and whose hosts answer. Failing to stop one of them ends nothing. */
+  readonly leftOut?: readonly StoredMember[];
+}
+
+/** The path on this computer at which the seed of the next generation must be. */
+export function nextSeedPath({ parts, cluster }: Pick<ClusterWork, 'parts' | 'cluster'>): string {
+  return parts.seeds.pathOf(cluster.clusterId, generationOf(cluster) + 1);
+}
+
+/** The steps up to the one that decides, in their order. Only the last two need the seed's file to be final. */
+export function generationSteps({ command, hosts, place, needs, next, leftOut = [] }: Reseed) {
+  let order: ReseedOrder | undefined;
+  const orderIn = ({ parts, cluster }: Rollout) =>
+    (order ??= orderOf(parts.store, cluster.clusterId, { command, nowUnixMs: parts.clock() }));
+  return {
+    /** Makes the following steps aim at the next generation. Stores nothing. */
+    aim: onAllHosts('none', {
+      title: 'Plan for the next generation',
+      run: (rollout) => aim(rollout, orderIn(rollout), next()),
+    }),
+    check: { ...checkHosts(needs), rows: rowsOn(hosts, 'Connect', 'Check host') },
+    /** Changes nothing that a running node uses. */
+    upload: onAllHosts('changesHost', {
+      title: 'Upload the programs and the seed',
+      rows: rowsOn(hosts, 'Upload'),
+      run: (rollout) => allHosts(rollout.hosts, (one) => one.upload()),
+    }),
+    fence: onAllHosts('stopsVoter', {
+      title: 'Store the order, stop the nodes and fence their data',
+      rows: rowsOn(hosts, 'Stop node'),
+      run: (rollout) => fenceNodes(rollout, orderIn(rollout), leftOut),
+    }),
+    begin: onAllHosts('touchesData', {
+      title: 'Store and record the next generation',
+      // With the hosts' rows of `startGeneration`, which follows.
+      rows: [BEGIN, ...rowsOn(hosts, ...hostStepsOf('present', place))],
+      run: (rollout) => beginGeneration(rollout, orderIn(rollout), next()),
+    }),
+  };
+}
+
+/** Follows `begin`. `says`: the preview's lines for three of the steps. */
+export function startGeneration(says: Partial<Record<'setAside' | 'start' | 'serve', string>>): ClusterStep[] {
+  const saying = (line: string | undefined, step: ClusterStep) => (line === undefined ? step : { ...step, says: line });
+  return [
+    onAllHosts('none', { title: 'Plan again', run: ({ hosts }) => allHosts(hosts, (one) => one.lookAgain()) }),
+    phase.issueCertificates,
+    saying(says.setAside, { ...phase.installFiles, risk: 'touchesData' }),
+    saying(says.start, phase.startNodes),
+    phase.verifyHosts,
+    phase.awaitQuorum,
+    // It is the first write, so it makes the generation supersede the one before.
+    saying(says.serve, phase.testWrite),
+    phase.noteServing,
+  ];
+}
+
+/** What is left of an order that was interrupted after `begin`. Nodes that run in the new generation keep their data. */
+export function continueGeneration(says?: string): ClusterStep[] {
+  return [
+    checkHosts('majority'),
+    leaveOutEmptied,
+    markAs('provisioning'),
+    ...startGeneration(says === undefined ? {} : { start: says }),
+  ];
+}
+
+export function markAs(lifecycle: 'provisioning' | 'provisioned'): ClusterStep {
+  return {
+    title: `Mark the cluster as ${lifecycle}`,
+    risk: 'changesHost',
+    run: (work) => setLifecycle(work, lifecycle),
+  };
+}
+
+/** After a failure. */
+export function markIncomplete(work: ClusterWork): void {
+  if (work.parts.store.cluster(work.cluster.clusterId).lifecycle === 'provisioning') setLifecycle(work, 'incomplete');
+}
+
+function setLifecycle({ parts: { store }, cluster }: ClusterWork, lifecycle: StoredCluster['lifecycle']): void {
+  store.putCluster({ ...store.cluster(cluster.clusterId), lifecycle });
+}
+
+async function fenceNodes(rollout: Rollout, order: ReseedOrder, leftOut: readonly StoredMember[]): Promise<void> {
+  const { parts, cluster, claim, run, log, hosts } = rollout;
+  const ran = new Map([
+    ...hosts.map(
+      ({ wish: { member }, looked }) => [member, looked.observed.services.get(member.nodeId)?.isRunning] as const,
+    ),
+    ...leftOut.map(
+      (member) => [member, parts.nodes.observations.node(member.nodeId)?.service.state === 'running'] as const,
+    ),
+  ]);
+  const fenced = [...ran]
+    .map(([{ nodeId }, didRun = false]) => ({ nodeId, didRun }))
+    .filter(({ nodeId }) => !order.fenced.some((one) => one.nodeId === nodeId));
+  const stored = { ...order, fenced: [...order.fenced, ...fenced] };
+  parts.store.putCluster({ ...parts.store.cluster(cluster.clusterId), lifecycle: 'provisioning', order: stored });
+  await claim.recordProgress();
+  const stop = async (member: StoredMember): Promise<StepResult> => {
+    const on = await reachNode(parts, { cluster, member }, run.signal);
+    const input = { node: on, generationId: generationIdOfOrder(cluster, order), fence: claim.guardOn(on) };
+    await runOnNode(parts, { script: fenceData, input }, { on, what: `stop ${member.name}`, signal: run.signal, log });
+    return { state: 'succeeded', detail: `${member.name} is stopped` };
+  };
+  await allHosts([...ran.keys()], async (member) => {
+    await run.step({ ...stepName(parts.hosts.get(member.hostId), 'Stop node'), verb: 'stop' }, () =>
+      stop(member).catch((error: unknown): StepResult => {
+        if (!leftOut.includes(member) || run.signal.aborted) throw error;
+        return { state: 'skipped', detail: failureOf(error).message };
+      }),
+    );
+  });
+}
+
+async function beginGeneration(rollout: Rollout, order: ReseedOrder, next: NextGeneration): Promise<void> {
+  const { parts, claim, run } = rollout;
+  const { store } = parts;
+  const { cluster, members } = await aim(rollout, order, next);
+  await run.step(BEGIN, async () => {
+    store.transaction(() => {
+      for (const member of store.listMembers(cluster.clusterId))
+        store.putMember({ ...member, isLeaving: true, former: { hasStoodDown: false } });
+      for (const member of members) store.putMember(member);
+      store.putCluster({ ...cluster, lifecycle: 'provisioning' });
+    });
+    await claim.recordGeneration();
+    return { state: 'succeeded', detail: `number ${generationOf(cluster)}` };
+  });
+}
+
+/** The members of the next generation are its founders, at their present addresses. */
+async function aim(rollout: Rollout, order: ReseedOrder, { nodeIds, isComplete, ...next }: NextGeneration) {
+  const { store, clock } = rollout.parts;
+  const { unmanaged: _, ...before } = store.cluster(rollout.cluster.clusterId);
+  const takenBackTo = isComplete ? before.generation?.takenBackTo : next.seed.slot;
+  const membersBefore = store.listMembers(before.clusterId).length;
+  const formerQuorum = order.command.kind === 'recover' && majorityOf(membersBefore);
+  const generation = {
+    ...order.generation,
+    ...(takenBackTo && { takenBackTo }),
+    ...(formerQuorum && { formerQuorum }),
+  };
+  const beginning = {
+    ...next,
+    kind: order.command.kind,
+    membersBefore,
+    generation: generation.number,
+    beganAtUnixMs: clock(),
+    hasServed: false,
+  };
+  const cluster = withVersions(rollout.parts, {
+    ...before,
+    founders: [],
+    generation,
+    beginnings: [...(before.beginnings ?? []), beginning],
+  });
+  const members = store
+    .listNodes(before.clusterId)
+    .filter(({ nodeId, isLeaving }) => nodeIds?.includes(nodeId) ?? !isLeaving)
+    .toSorted((one, other) => one.memberSlot - other.memberSlot)
+    .map((member) => ({ ...member, ...asFounder, former: undefined }));
+  const wishes = await wishesOf(rollout.parts, cluster, members);
+  const aimed = (some: Rollout['hosts']) =>
+    some.filter((one) => {
+      const wish = wishes.find(({ member }) => member.nodeId === one.wish.member.nodeId);
+      if (wish) one.aimAt({ ...wish, moved: [] });
+      return wish !== undefined;
+    });
+  rollout.hosts = aimed(rollout.hosts);
+  rollout.away = aimed(rollout.away);
+  return { cluster, members };
+}

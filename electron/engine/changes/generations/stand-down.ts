@@ -1,0 +1,41 @@
+/** Stops a node of an earlier generation for good, and keeps its data. Only a generation that has served does that. */
+import type { NodeSample } from '../../../../cluster-node/contract/sample.ts';
+import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
+import { type Reading, reachNode } from '../data-folders/read-folder.ts';
+import type { ProvisioningParts } from '../install/cluster/rollout.ts';
+import { fenceData, runOnNode } from './fence.ts';
+
+export interface Outdated {
+  readonly cluster: StoredCluster;
+  readonly member: StoredMember;
+  /** The number of the generation that has replaced the node's. */
+  readonly generation: number;
+}
+
+/** `generation` is the newest that has served. A later one that has not served yet may still need the node's data. Pure. */
+export function isOutdated(
+  { cluster, member, generation }: Outdated,
+  sample: Pick<NodeSample, 'generation'> | null,
+): boolean {
+  if (generation === 1 || generation < generationOf(cluster)) return false;
+  return member.former?.hasStoodDown === false || (sample !== null && (sample.generation ?? 1) < generation);
+}
+
+/**
+ * A node whose generation is not an earlier one is left alone. It is `current` if it is a member. If it is a former
+ * member, it is a `rival`: another console gave it that generation.
+ */
+export type StandDown = 'stopped' | 'current' | 'rival';
+
+/** Can be repeated. Throws SshError, FailureError. */
+export async function standDown(parts: ProvisioningParts, outdated: Outdated, reading: Reading): Promise<StandDown> {
+  const { cluster, generation } = outdated;
+  const on = await reachNode(parts, outdated, reading.signal);
+  const input = { node: on, generationId: `${cluster.clusterId}/${generation}/0`, fence: null, onlyBelow: generation };
+  const what = `stop ${on.member.name} for good`;
+  const hasStoodDown = await runOnNode(parts, { script: fenceData, input }, { ...reading, on, what });
+  const member = parts.store.getMember(on.member.nodeId);
+  if (member?.former === undefined) return hasStoodDown ? 'stopped' : 'current';
+  parts.store.putMember({ ...member, former: hasStoodDown ? { hasStoodDown } : { hasStoodDown, isRival: true } });
+  return hasStoodDown ? 'stopped' : 'rival';
+}

@@ -1,0 +1,116 @@
+/** Takes back the order of a restore or recovery whose generation has acknowledged nothing. */
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+import type { StepResult } from '../../state/operations/operations.ts';
+import type { ReseedOrder, StoredMember } from '../../state/store/records.ts';
+import { reachNode } from '../data-folders/read-folder.ts';
+import { allHosts } from '../install/cluster/all-hosts.ts';
+import { wishesOf } from '../install/cluster/planning.ts';
+import type { ClusterStep, ClusterWork } from '../install/cluster/rollout.ts';
+import { HostApply, stepName } from '../install/host/host-apply.ts';
+import { runOnNode, takeBackData } from './fence.ts';
+import { beforeOrder, generationIdOfOrder, replacedBy } from './order.ts';
+
+/**
+ * Makes the cluster from before the desired state again, puts its data back, and starts the nodes that ran. A host that
+ * does not answer keeps its place in the order. `sayLeft`: sentences on what is left, after a space, or "".
+ */
+export function takingBack(order: ReseedOrder): { steps: ClusterStep[]; sayLeft: (work: ClusterWork) => string } {
+  const left: StoredMember[] = [];
+  const down: string[] = [];
+  const isLeft = ({ nodeId }: { nodeId: string }) => left.some((member) => member.nodeId === nodeId);
+  const steps: ClusterStep[] = [
+    {
+      title: 'Store and record the cluster from before',
+      risk: 'changesHost',
+      run: (work) => storeBefore(work, order),
+    },
+    {
+      title: 'Put the data back',
+      risk: 'touchesData',
+      says: 'put the data from before back',
+      run: (work) =>
+        allHosts(membersOf(work, order.fenced), async (member) => {
+          if (!(await putBack(work, order, member))) left.push(member);
+        }),
+    },
+    {
+      title: 'Start the nodes that ran',
+      risk: 'changesHost',
+      says: 'start the nodes that ran before',
+      async run(work) {
+        const ran = order.fenced.filter((one) => one.didRun && !isLeft(one));
+        await allHosts(membersOf(work, ran), (member) => start(work, member).catch(() => void down.push(member.name)));
+        work.run.signal.throwIfAborted();
+      },
+    },
+    {
+      title: 'End the order',
+      risk: 'none',
+      run({ parts: { store }, cluster: { clusterId } }) {
+        const still = { ...order, abandon: 'abandoned', fenced: order.fenced.filter(isLeft) } as const;
+        const now = store.cluster(clusterId);
+        const lifecycle = order.abandon === 'abandoned' ? now.lifecycle : order.before.lifecycle;
+        store.putCluster({ ...now, lifecycle, order: replacedBy(order) ?? (left.length === 0 ? undefined : still) });
+      },
+    },
+  ];
+  const sayLeft = ({ run, cluster }: ClusterWork) => {
+    const names = left.map(({ name }) => name).toSorted();
+    if (names.length > 0) run.recommend([{ kind: 'abandonChange', cluster: cluster.name }]);
+    if (down.length > 0) run.recommend([{ kind: 'showStatus', cluster: cluster.name }]);
+    return [
+      names.length === 0 ? '' : ` ${listed(names)} cannot start yet: abandon it again when all hosts answer.`,
+      down.length === 0 ? '' : ` ${listed(down.toSorted())} did not start: see the cluster's status.`,
+    ].join('');
+  };
+  return { steps, sayLeft };
+}
+
+function membersOf({ parts }: ClusterWork, fenced: ReseedOrder['fenced']): StoredMember[] {
+  return fenced.flatMap(({ nodeId }) => parts.store.getMember(nodeId) ?? []);
+}
+
+async function storeBefore(
+  { parts: { store, seeds }, cluster: { clusterId }, claim }: ClusterWork,
+  order: ReseedOrder,
+) {
+  if (order.abandon === undefined) {
+    const { cluster, nodes } = beforeOrder(store, store.cluster(clusterId), order);
+    store.transaction(() => {
+      for (const node of nodes) store.putMember(node);
+      store.putCluster({ ...cluster, lifecycle: 'provisioning', order: { ...order, abandon: 'abandoning' } });
+    });
+    await claim.recordProgress();
+  }
+  await seeds.discard(clusterId, order.generation.number);
+}
+
+/** Returns false if that failed. The other nodes are not kept down for it. */
+async function putBack({ parts, cluster, claim, log }: ClusterWork, order: ReseedOrder, member: StoredMember) {
+  const { run } = claim;
+  const work = async (): Promise<StepResult> => {
+    const on = await reachNode(parts, { cluster, member }, run.signal);
+    const input = {
+      node: on,
+      generationId: generationIdOfOrder(cluster, order),
+      fence: claim.guardOn(on),
+      staysFenced: member.former?.hasStoodDown === true,
+    };
+    const what = `put the data of ${member.name} back`;
+    await runOnNode(parts, { script: takeBackData, input }, { on, what, signal: run.signal, log });
+    return { state: 'succeeded', detail: `in ${on.dataDir}` };
+  };
+  const { state } = await run.step(stepName(parts.hosts.get(member.hostId), 'Put the data back'), () =>
+    work().catch((error: unknown): StepResult => {
+      if (run.signal.aborted || failureOf(error).kind === 'lockLost') throw error;
+      return { state: 'skipped', detail: failureOf(error).message };
+    }),
+  );
+  return state === 'succeeded';
+}
+
+async function start({ parts, cluster: { clusterId }, claim, log }: ClusterWork, member: StoredMember): Promise<void> {
+  const [wish] = await wishesOf(parts, parts.store.cluster(clusterId), [member]);
+  if (wish) await new HostApply(parts, wish, { run: claim.run, log, fence: claim.fence }).startAsItIs();
+}

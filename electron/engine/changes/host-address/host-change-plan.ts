@@ -1,0 +1,154 @@
+/** Judges a change of a host: what refuses it, which clusters follow, and what the operator must know. Pure. */
+import { clientAddressOf } from '../../../../cluster-node/contract/node-addresses.ts';
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import type { HostChangePreview } from '../../../contract/host-change.ts';
+import { nodeAddressesOf } from '../../../contract/host-network.ts';
+import type { Failure } from '../../../contract/model.ts';
+import { twinsOf } from '../../hosts/registry/duplicate-host.ts';
+import type { GatheredFacts } from '../../hosts/registry/facts.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import { unfinishedGeneration } from '../../monitoring/status/unfinished-order.ts';
+import { noAuthorityKey } from '../../state/certificates/cluster-keys.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+import { type Advice, advice, failureAsAdvice, joined, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
+import type { StoredCluster, StoredHost, StoredMember } from '../../state/store/records.ts';
+import { isMajority } from '../install/cluster/some-hosts.ts';
+import { consentOf, needsEveryVoter } from '../runner/consent.ts';
+import { type Move, titleOf } from './host-move.ts';
+
+/** A cluster that has a node on the host. */
+export interface CarriedCluster {
+  readonly cluster: StoredCluster;
+  readonly status: ClusterStatus;
+  readonly conflicts: readonly Advice[];
+  /** This console has the key of its authority. */
+  readonly hasKey: boolean;
+  readonly unsignable: readonly Advice[];
+  /** Names of its other hosts that do not answer. */
+  readonly away: readonly string[];
+  /** Ids of the nodes that were stopped on purpose. */
+  readonly stopped: ReadonlySet<string>;
+}
+
+/** `unfit`: why its nodes cannot use the wanted addresses. */
+export type TriedLogin =
+  | { readonly facts: Pick<GatheredFacts['facts'], 'home' | 'privilege'>; readonly unfit: readonly Advice[] }
+  | { readonly failure: Failure };
+
+export interface HostChangeFacts extends Move {
+  /** The host's nodes. */
+  readonly carried: readonly StoredMember[];
+  readonly clusters: readonly CarriedCluster[];
+  readonly login: TriedLogin;
+  /** The rest of the fleet. */
+  readonly others: readonly StoredHost[];
+}
+
+/** Why a cluster cannot follow completely. */
+interface Behind {
+  /** true: the cluster is not changed now. false: only hosts that do not answer are left out. */
+  readonly waits: boolean;
+  readonly why: Advice;
+}
+
+export function judgeHostChange(facts: HostChangeFacts): Omit<HostChangePreview, 'runs'> {
+  const { before, wanted, clusters, moves, others } = facts;
+  const refusals = refusalsOf(facts);
+  const following = clusters.filter((one) => !behindOf(facts, one)?.waits);
+  const restarting = moves ? clusters : [];
+  const stopping = restarting.filter(({ status }) => needsEveryVoter(status));
+  const [was, is] = [before, wanted].map((host) => clientAddressOf(nodeAddressesOf(host)));
+  const warnings = [
+    ...(refusals.length === 0 ? twinsOf(wanted, others).map((other) => sayStale(other, wanted)) : []),
+    ...clusters.flatMap((one) => behindOf(facts, one)?.why ?? []),
+    ...restarting.flatMap(sayStopped),
+    ...stopping.map(
+      ({ cluster }) => `Writes to ${cluster.name} stop while its nodes restart, because its quorum needs all of them.`,
+    ),
+    ...(was === is ? [] : restarting).map(({ cluster: { name } }) =>
+      advice(`Clients of ${name} that use ${was} need the new address.`, { kind: 'showAccess', cluster: name }),
+    ),
+  ];
+  return {
+    title: titleOf(facts),
+    warnings: warnings.map(textOf),
+    refusals: refusals.map(textOf),
+    ...remediesOf(refusals.length > 0 ? refusals : warnings),
+    stopsWrites: stopping.length > 0,
+    restartsNodes: moves && following.length > 0,
+    consents: restarting.map(({ status }) => consentOf(status, { outage: needsEveryVoter(status) })),
+  };
+}
+
+export function refusalsOf(facts: HostChangeFacts): Advice[] {
+  const { clusters, moves } = facts;
+  return [
+    ...clusters.flatMap(({ conflicts }) => conflicts),
+    ...(moves ? clusters : []).flatMap(({ cluster, hasKey, unsignable }) => (hasKey ? unsignable : sayNoKey(cluster))),
+    ...refusalsOfLogin(facts),
+  ];
+}
+
+function refusalsOfLogin({ before, wanted, clusters, login }: HostChangeFacts): Advice[] {
+  if ('failure' in login) {
+    const why = failureAsAdvice(login.failure);
+    const named = textOf(why).includes(wanted.address) ? [] : [`${sayLogin(wanted)}:`];
+    const trust = advice('To trust it, give its fingerprint with the change.', { kind: 'trustHostKey' });
+    return [joined([...named, why, ...(login.failure.kind === 'hostKeyUnknown' ? [trust] : [])])];
+  }
+  const { home, privilege } = login.facts;
+  const places = new Set(clusters.map(({ cluster }) => cluster.place));
+  const refusals = [...login.unfit];
+  if (places.has('home') && before.facts !== null && home !== before.facts.home)
+    refusals.push(
+      `The nodes of ${before.name} are in ${before.facts.home}, and ${wanted.user} has ${home}: log in as ${before.user}, or as another who has that home.`,
+    );
+  if (places.has('system') && privilege === 'none')
+    refusals.push(`${wanted.user} may not become root on ${before.name}, and its nodes are in the system's folders.`);
+  return refusals;
+}
+
+/** null: the cluster follows completely. */
+export function behindOf({ before, moves }: Move, { cluster, status, hasKey, away }: CarriedCluster): Behind | null {
+  const { name } = cluster;
+  // A host can be changed beside an unfinished restore or recovery, which may need it at its new address.
+  const unfinished = unfinishedGeneration(cluster);
+  if (unfinished !== null) return { waits: true, why: joined([`${name} does not follow yet.`, unfinished]) };
+  if (!moves && !hasKey) {
+    const kept = `The hosts of ${name} keep their record of ${before.name} as it is, so other consoles do not learn of this.`;
+    return { waits: true, why: joined([kept, sayNoKey(cluster)]) };
+  }
+  if (away.length === 0) return null;
+  const waits = !isMajority(status.members.length - away.length, status.members.length);
+  const they = `${listed(away)} ${away.length === 1 ? 'does' : 'do'} not answer`;
+  const what =
+    away.length === 1
+      ? 'If it has moved, change its address too. Otherwise bring it back and apply the plan'
+      : 'If they have moved, change their addresses too. Otherwise bring them back and apply the plan';
+  const who = waits ? `The nodes of ${name} do not follow yet` : `Not all nodes of ${name} follow yet`;
+  return { waits, why: advice(`${who}: ${they}. ${what}.`, { kind: 'applyPlan', cluster: name }) };
+}
+
+function sayStopped({ cluster: { name }, status, stopped }: CarriedCluster): Advice[] {
+  const down = status.members.filter((member) => stopped.has(member.nodeId) && member.alive !== true);
+  const isNeeded = status.voters.length - down.length === status.quorumSize;
+  const held = 'Start it first: until then no other node can be restarted, and the change stays unfinished.';
+  return down.map(({ name: node }) =>
+    joined([
+      `${node} of ${name} was stopped, and is not started by this.`,
+      ...(isNeeded ? [advice(held, { kind: 'startNode', cluster: name, node })] : []),
+    ]),
+  );
+}
+
+function sayStale(other: StoredHost, { name, address }: StoredHost): string {
+  return `${other.name} is on record at ${address}, too, where ${name} answers: change its address next.`;
+}
+
+export function sayLogin({ user, address, port }: StoredHost): string {
+  return `${user}@${address}, port ${port}`;
+}
+
+function sayNoKey({ name }: StoredCluster): Advice {
+  return failureAsAdvice(failureOf(noAuthorityKey(name)));
+}

@@ -1,0 +1,314 @@
+/**
+ * Changes the settings of a host. The new login is tried first and must reach the same machine. Then each cluster with a
+ * node there follows, by a change of its own. `host-change-plan.ts` judges the facts that are read here.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import type { HostChange, HostChangePreview } from '../../../contract/host-change.ts';
+import { hasOwnNetwork, nodeAddressesOf } from '../../../contract/host-network.ts';
+import type { Operation } from '../../../contract/model.ts';
+import type { GatheredFacts } from '../../hosts/registry/facts.ts';
+import type { ConcurrencyLimit } from '../../hosts/ssh/basics/concurrency-limit.ts';
+import { unfinishedGeneration } from '../../monitoring/status/unfinished-order.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import { type Advice, advice } from '../../state/failures/pure/advice.ts';
+import type { StepResult } from '../../state/operations/operations.ts';
+import { movedTo, type StoredCluster, type StoredHost, type StoredMember } from '../../state/store/records.ts';
+import { type ApplyFacts, type ApplyOptions, observeStored, planApply } from '../clusters/provisioning.ts';
+import { allHosts } from '../install/cluster/all-hosts.ts';
+import { unsignableMove } from '../install/cluster/planned-cas.ts';
+import type { ProvisioningParts } from '../install/cluster/rollout.ts';
+import { stepName } from '../install/host/host-apply.ts';
+import { addressFindings } from '../install/plan/address-fitness.ts';
+import { objectionsTo } from '../install/plan/fitness.ts';
+import { handedOn } from '../members/work.ts';
+import { runsOf } from '../runner/admission.ts';
+import type { Accepted, Change, Looking } from '../runner/change.ts';
+import { conflictRefusals, refuseConflict } from '../runner/conflicts.ts';
+import { refuseOutdated } from '../runner/consent.ts';
+import { beginFleetChange, type FleetChange, type FleetWork } from '../runner/fleet-change.ts';
+import { beginChange, midway } from '../runner/runner.ts';
+import { stoppedOnPurpose } from '../runner/stopped-nodes.ts';
+import {
+  behindOf,
+  type CarriedCluster,
+  type HostChangeFacts,
+  judgeHostChange,
+  refusalsOf,
+  sayLogin,
+  type TriedLogin,
+} from './host-change-plan.ts';
+import { linesOfMove, type Move, moveOf, portsInTheWay, titleOf } from './host-move.ts';
+
+export interface HostChangeParts extends ProvisioningParts {
+  /** One at a time: a change of a host must see the operations that the previous one has started. */
+  readonly hostChanges: ConcurrencyLimit;
+  /** Why the hosts of its peers would not reach its nodes at the wanted address. */
+  readonly closedPathsTo: (wanted: StoredHost, gathered: GatheredFacts) => Promise<string[]>;
+}
+
+type Reader = Looking<HostChangeParts>;
+
+interface Order {
+  readonly change: HostChange;
+  readonly why: string | null;
+  /** The operation that asks, with the cluster whose lock it has. */
+  readonly whole?: { readonly clusterId: string | undefined; readonly asPart: Accepted } | undefined;
+  readonly onFollowed?: (followed: Followed) => void;
+}
+
+/** The operations by which clusters follow, and why others do not follow yet. */
+interface Followed {
+  readonly operations: Operation[];
+  readonly waiting: Advice[];
+}
+
+interface Facts extends HostChangeFacts {
+  readonly clusters: readonly (CarriedCluster & { readonly stored: ApplyFacts })[];
+}
+
+interface FollowOrder extends Pick<ApplyOptions, 'says'> {
+  readonly clusterId: string;
+  readonly title: string;
+  /** Its node has other addresses now. */
+  readonly moves: boolean;
+}
+
+/** New addresses need an apply, which replaces certificates and tells all nodes. Otherwise only the record changes. */
+export const followHost: Change<FollowOrder, ApplyFacts, ProvisioningParts> = {
+  name: 'followHost',
+  observe: (parts, { clusterId }) => observeStored(parts, clusterId),
+  plan({ title, moves, says }, facts) {
+    if (moves) return planApply({ title, says, follows: true }, facts);
+    return {
+      kind: 'clusterCreate',
+      title,
+      cluster: facts.before,
+      lock: 'majority',
+      // Taking the lock writes the record.
+      steps: [
+        {
+          title: 'Write the record',
+          risk: 'changesHost',
+          says: 'write it into the record that its hosts keep',
+          run: () => undefined,
+        },
+      ],
+      outcome: () => `The hosts of ${facts.before.name} have it on record.`,
+    };
+  },
+};
+
+/** It reserves no host, because one that is being rebooted may come back at another address. */
+const hostChange: FleetChange<Order, Facts, HostChangeParts> = {
+  name: 'hostChange',
+  observe,
+  plan(order, facts) {
+    const { wanted, clusters } = facts;
+    const row = stepName(wanted, 'Store the settings');
+    const done = `The new settings of ${wanted.name} are stored.`;
+    const wayOn = advice(
+      'Apply the plan of each of its clusters.',
+      ...clusters.map(({ cluster }) => ({ kind: 'applyPlan', cluster: cluster.name }) as const),
+    );
+    const sayFollowing = ({ cluster, stored }: Facts['clusters'][number]) =>
+      runsOf(followHost.plan(followOrder(facts, cluster), stored)).map((line) => `${cluster.name}: ${line}`);
+    return {
+      // Earlier releases could not read an operation of a new kind.
+      kind: 'hostFix',
+      auditKind: 'hostChange',
+      title: titleOf(facts),
+      refusals: refusalsOf(facts),
+      steps: [
+        {
+          title: row.step,
+          says: `log in as ${sayLogin(wanted)}, and check by its host key that it is the same machine`,
+          rows: [row],
+          run: ({ parts, run }) => run.step(row, () => storeHost(parts, order, facts)),
+        },
+        {
+          title: 'Let the clusters follow',
+          says: clusters.filter((one) => !behindOf(facts, one)?.waits).flatMap(sayFollowing),
+          run: (work) =>
+            beginFollowing(work, order, facts).then(order.onFollowed, (error: unknown) =>
+              Promise.reject(midway(error, { done, wayOn })),
+            ),
+        },
+      ],
+      outcome: () => done,
+    };
+  },
+};
+
+/** Tries the new login and changes nothing. Throws FailureError `notFound`. */
+export async function previewHostChange(parts: Reader, change: HostChange): Promise<HostChangePreview> {
+  const order = { change, why: null };
+  const facts = await observe(parts, order);
+  return { ...judgeHostChange(facts), runs: runsOf(hostChange.plan(order, facts)) };
+}
+
+/** Returns once the host is stored. Throws FailureError `refused` with all reasons, `consentOutdated` and `busy`. */
+export async function beginHostChange(
+  parts: HostChangeParts,
+  change: HostChange,
+  whole?: Order['whole'],
+): Promise<Followed> {
+  const [followed, onFollowed] = handedOn<Followed>();
+  const release = await parts.hostChanges.enter();
+  try {
+    const order = { change, whole, onFollowed, why: whole?.asPart.why ?? null };
+    const { operationId } = await beginFleetChange(parts, hostChange, order);
+    const { failure } = await parts.operations.settled(operationId);
+    if (failure !== null) throw new FailureError(failure);
+    return followed();
+  } finally {
+    release();
+  }
+}
+
+async function observe(parts: Reader, { change, whole }: Order): Promise<Facts> {
+  const askedBy = whole?.asPart.askedBy;
+  const { hosts, store } = parts;
+  const { hostId, secret: _secret, fingerprint: _fingerprint, consents: _consents, ...given } = change;
+  const carried = store.listMembersOnHost(hostId).filter((member) => !member.isLeaving);
+  const move = moveOf(hosts.get(hostId), given, carried);
+  const clusters = [...new Set(carried.map(({ clusterId }) => clusterId))]
+    .flatMap((clusterId) => store.getCluster(clusterId) ?? [])
+    .filter(({ lifecycle }) => lifecycle !== 'destroying');
+  const at = { ...move, carried };
+  const [login, observed] = await Promise.all([
+    tryLogin(parts, { ...at, clusters }, change),
+    Promise.all(clusters.map((cluster) => observeCluster(parts, cluster, { ...at, askedBy }))),
+  ]);
+  return { ...at, login, clusters: observed, others: store.listHosts().filter((host) => host.hostId !== hostId) };
+}
+
+type Carrying = Move & { readonly carried: readonly StoredMember[] };
+
+async function observeCluster(
+  parts: Reader,
+  cluster: StoredCluster,
+  { askedBy, ...move }: Carrying & { readonly askedBy: string | undefined },
+): Promise<Facts['clusters'][number]> {
+  const { clusterId } = cluster;
+  const conflicts = conflictRefusals(parts.operations, { cluster, askedBy });
+  const hasKey = (await parts.keysOf(clusterId).authorityHere()).pair !== null;
+  const unsignable = move.moves && hasKey ? await whyUnsignable(parts, cluster, move) : [];
+  const away = await hostsAway(parts, cluster, move);
+  const status = parts.nodes.status(clusterId);
+  const stopped = stoppedOnPurpose(parts.store, clusterId);
+  return { cluster, status, conflicts, hasKey, unsignable, away, stopped, stored: observeStored(parts, clusterId) };
+}
+
+/** Once stored, such an address would stay among the node's former ones, and no certificate could be issued for it. */
+async function whyUnsignable(
+  parts: Reader,
+  { clusterId, name, settings }: StoredCluster,
+  { carried, wanted }: Carrying,
+): Promise<Advice[]> {
+  const before = carried.find((member) => member.clusterId === clusterId);
+  if (before === undefined) return [];
+  const at = { tlsSans: settings?.tlsSans, cluster: name, nowUnixMs: parts.clock() };
+  return unsignableMove(await parts.keysOf(clusterId).issuer(), { ...at, before, moved: moved(parts, before, wanted) });
+}
+
+function moved({ store }: Reader, member: StoredMember, wanted: StoredHost): StoredMember {
+  const isSettled = store.getCluster(member.clusterId)?.lifecycle === 'provisioned';
+  return movedTo(member, nodeAddressesOf(wanted), isSettled);
+}
+
+/** The cluster is incomplete until it has followed, even if that never begins. */
+function storeMove(parts: Reader, member: StoredMember, wanted: StoredHost): void {
+  const { store } = parts;
+  store.putMember(moved(parts, member, wanted));
+  const cluster = store.cluster(member.clusterId);
+  const isPending = !member.isLeaving && !isDeepStrictEqual(nodeAddressesOf(member), nodeAddressesOf(wanted));
+  if (isPending && cluster.lifecycle === 'provisioned') store.putCluster({ ...cluster, lifecycle: 'incomplete' });
+}
+
+/** Asks the cluster's other hosts, if its nodes are to follow now. */
+async function hostsAway({ hosts, store }: Reader, cluster: StoredCluster, move: Move): Promise<string[]> {
+  if (!move.moves || unfinishedGeneration(cluster) !== null) return [];
+  const others = store.listMembers(cluster.clusterId).filter(({ hostId }) => hostId !== move.before.hostId);
+  const away: string[] = [];
+  await allHosts(others, async ({ hostId }) => {
+    await hosts.gather(hostId, undefined, { again: true }).catch(() => away.push(hosts.get(hostId).name));
+  });
+  return away.toSorted();
+}
+
+type Placed = Carrying & { readonly clusters: readonly StoredCluster[] };
+
+async function tryLogin(parts: Reader, move: Placed, change: HostChange): Promise<TriedLogin> {
+  const { secret = null, fingerprint = null } = change;
+  try {
+    const gathered = await parts.hosts.tryOut({ wanted: move.wanted, secret, fingerprint });
+    const unfit = move.moves && move.clusters.length > 0 ? await unfitAddresses(parts, move, gathered) : [];
+    return { facts: gathered.facts, unfit };
+  } catch (error) {
+    return { failure: failureOf(error) };
+  }
+}
+
+async function unfitAddresses(
+  { hosts, closedPathsTo }: Reader,
+  { before, wanted, carried, clusters }: Placed,
+  is: GatheredFacts,
+): Promise<Advice[]> {
+  const [node, nodeBefore] = [nodeAddressesOf(wanted), nodeAddressesOf(before)];
+  // After an interruption, a node may listen at either address.
+  const was = clusters.every(({ lifecycle }) => lifecycle === 'provisioned') ? hosts.gathered(before.hostId) : null;
+  const ports = was === null ? [] : carried.flatMap((member) => portsInTheWay(member, { was, is }));
+  const { refusals } = objectionsTo(before.name, [...addressFindings(node, is), ...ports]);
+  // The login proves only its own address. With a new login, the present connection may be gone.
+  const isOtherPath = node.address !== nodeBefore.address || node.listenPeer !== nodeBefore.listenPeer;
+  const isTried = isOtherPath && hasOwnNetwork(wanted) && hosts.isReachable(before.hostId);
+  return refusals.length === 0 && isTried ? closedPathsTo(wanted, is) : refusals;
+}
+
+function consentFor({ consents }: HostChange, { clusterId }: StoredCluster) {
+  return consents?.find((one) => one.clusterId === clusterId);
+}
+
+async function storeHost(parts: HostChangeParts, { change, whole }: Order, facts: Facts): Promise<StepResult> {
+  const { hosts, privileges, store, operations, nodes } = parts;
+  const { before, wanted, moves, clusters } = facts;
+  for (const { cluster } of clusters) refuseOutdated(consentFor(change, cluster), nodes.status(cluster.clusterId));
+  const isOtherLogin = wanted.user !== before.user || JSON.stringify(wanted.auth) !== JSON.stringify(before.auth);
+  const secret = change.secret ?? (isOtherLogin ? null : undefined);
+  const also = () => {
+    for (const { cluster } of clusters) refuseConflict(operations, { cluster, askedBy: whole?.asPart.askedBy });
+    for (const member of moves ? store.listMembersOnHost(before.hostId) : []) storeMove(parts, member, wanted);
+  };
+  await privileges.forget(before.hostId);
+  await hosts.move(before.hostId, wanted, { also, ...(secret !== undefined && { secret }) });
+  return { state: 'succeeded', detail: null };
+}
+
+function followOrder(facts: Facts, { clusterId, name }: StoredCluster): FollowOrder {
+  const { carried, wanted, moves } = facts;
+  const member = carried.find((one) => one.clusterId === clusterId);
+  return { clusterId, title: `${titleOf(facts)}: ${name}`, moves, says: member && linesOfMove(member, wanted) };
+}
+
+async function beginFollowing(
+  { parts, run }: FleetWork<HostChangeParts>,
+  { change, whole }: Order,
+  facts: Facts,
+): Promise<Followed> {
+  // Hosts behind this one may answer only now.
+  const askAgain = async (one: CarriedCluster) =>
+    one.away.length === 0 ? one : { ...one, away: await hostsAway(parts, one.cluster, facts) };
+  const now = await Promise.all(facts.clusters.map(askAgain));
+  run.signal.throwIfAborted();
+  const waits = now.map((one) => behindOf(facts, one)).map((behind) => (behind?.waits ? behind.why : null));
+  const begin = ({ cluster }: CarriedCluster) =>
+    beginChange(parts, followHost, {
+      order: followOrder(facts, cluster),
+      consent: consentFor(change, cluster),
+      ...(cluster.clusterId === whole?.clusterId && whole.asPart),
+    });
+  return {
+    operations: await Promise.all(now.filter((_, at) => waits[at] === null).map(begin)),
+    waiting: waits.flatMap((why) => why ?? []),
+  };
+}

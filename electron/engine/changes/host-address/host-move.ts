@@ -1,0 +1,95 @@
+/** What a change of a host means for the addresses of its nodes. */
+import { isDeepStrictEqual } from 'node:util';
+import { clientAddressOf, isWildcard, listenAddressesOf } from '../../../../cluster-node/contract/node-addresses.ts';
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import type { HostChange } from '../../../contract/host-change.ts';
+import { networkFields, nodeAddressesOf } from '../../../contract/host-network.ts';
+import { hostAddressSchema } from '../../../contract/model.ts';
+import { type GatheredFacts, listeningIn } from '../../hosts/registry/facts.ts';
+import type { StoredHost, StoredMember } from '../../state/store/records.ts';
+import type { ApplyLines } from '../clusters/provisioning.ts';
+import { type Finding, fail, refusing } from '../install/plan/check-item.ts';
+
+type Given = Omit<HostChange, 'hostId' | 'secret' | 'fingerprint'>;
+
+type Bound = Pick<GatheredFacts, 'ownAddress' | 'ownClientAddress'>;
+
+export interface Move {
+  readonly before: StoredHost;
+  readonly wanted: StoredHost;
+  /** The nodes are concerned. They may have these addresses on record already, if an interrupted change is repeated. */
+  readonly moves: boolean;
+}
+
+/** `carried`: the host's nodes. */
+export function moveOf(before: StoredHost, given: Given, carried: readonly StoredMember[]): Move {
+  const isOfNetwork = networkFields.some((field) => given[field] !== undefined);
+  const said = Object.entries(given)
+    .filter(([, value]) => value !== undefined)
+    .map(([field, value]) => [field, networkFields.some((one) => one === field) ? (value ?? undefined) : value]);
+  // A console that has adopted the cluster may log in at another address than the node's. The node keeps its own.
+  const other = carried.find(({ address }) => address !== nodeAddressesOf(before).address);
+  const kept = isOfNetwork && other !== undefined && given.address === undefined && { peerAddress: other.address };
+  const wanted = { ...before, ...hostAddressSchema.parse({ ...before, ...kept, ...Object.fromEntries(said) }) };
+  const differs = carried.some((member) => !isDeepStrictEqual(nodeAddressesOf(member), nodeAddressesOf(wanted)));
+  const moves = isOfNetwork
+    ? differs || wanted.address === before.address
+    : given.address !== undefined && wanted.peerAddress === undefined;
+  return { before, wanted, moves };
+}
+
+/** Such as "Move db3 from 192.0.2.13 to 192.0.2.19". */
+export function titleOf({ before, wanted }: Omit<Move, 'moves'>): string {
+  const name = wanted.name === before.name ? before.name : `${before.name} (renamed to ${wanted.name})`;
+  const [was, is] = [nodeAddressesOf(before), nodeAddressesOf(wanted)];
+  if (is.address !== was.address) return `Move ${name} from ${was.address} to ${is.address}`;
+  if (clientAddressOf(is) !== clientAddressOf(was)) return `Serve the clients of ${name} at ${clientAddressOf(is)}`;
+  if (!isDeepStrictEqual(listenAddressesOf(is), listenAddressesOf(was)))
+    return `Change where the nodes of ${name} listen`;
+  return wanted.name === name ? `Reach ${name} another way` : `Rename ${before.name} to ${wanted.name}`;
+}
+
+/** What an apply does for a move. `member`: the cluster's node on the host. */
+export function linesOfMove(member: StoredMember, host: StoredHost): ApplyLines {
+  const wanted = nodeAddressesOf(host);
+  const { peer, client } = listenAddressesOf(wanted);
+  const names = listed([...new Set([wanted.address, clientAddressOf(wanted)])]);
+  const where = wanted.address === member.address ? 'is there' : `has moved there from ${member.address}`;
+  const isOnlyListening =
+    wanted.address === member.address &&
+    wanted.clientAddress === member.clientAddress &&
+    !isDeepStrictEqual(nodeAddressesOf(member), wanted);
+  const tells = `put certificates for ${names} on ${host.name}, and tell all nodes that its node ${where}`;
+  const restarts = isOnlyListening
+    ? `restart ${member.name}, unless writes would stop without it`
+    : 'restart its nodes one after the other, the leader last, and none without which writes would stop';
+  const listens =
+    peer === wanted.address && client === peer
+      ? []
+      : [`let ${member.name} listen on ${peer} for peers and on ${client} for clients`];
+  return {
+    install: isOnlyListening ? listens : [...listens, tells],
+    start: [`${restarts}; other pending changes are applied with it`],
+  };
+}
+
+/**
+ * Other programs on the member's ports at its new addresses. A plan cannot tell them from the running node. But the
+ * node has only one listener on each port, at the address in `was`.
+ */
+export function portsInTheWay(
+  member: StoredMember,
+  { was, is }: { was: Bound; is: Bound & Pick<GatheredFacts, 'listeners'> },
+): Finding[] {
+  return (['peer', 'client'] as const).flatMap((purpose) => {
+    const port = purpose === 'peer' ? member.peerPort : member.clientPort;
+    const address = listeningIn(is)[purpose].resolved ?? '';
+    const onPort = is.listeners.filter((one) => one.port === port);
+    const isTaken = onPort.length > 1 && (isWildcard(address) || onPort.some((one) => one.address === address));
+    if (!isTaken || address === listeningIn(was)[purpose].resolved) return [];
+    const nextStep = `See what it is (\`ss -ltnp 'sport = :${port}'\` on the host) and stop it, or choose another address.`;
+    return [
+      refusing('portInUse', fail(`port ${port}`, `Something else listens on port ${port} of ${address}`, nextStep)),
+    ];
+  });
+}

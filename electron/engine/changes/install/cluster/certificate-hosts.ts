@@ -1,0 +1,185 @@
+/** The steps that bring a cluster's nodes their certificates. Nodes that are down are started with them. */
+import { formatDuration, listed, roughly } from '../../../../../cluster-node/contract/wording.ts';
+import { isServing } from '../../../monitoring/status/cluster-status.ts';
+import { unfinishedGeneration } from '../../../monitoring/status/unfinished-order.ts';
+import type { NodeKeys, Renews } from '../../../state/certificates/node-keys.ts';
+import { howHostSeesNew } from '../../../state/certificates/validity.ts';
+import { FailureError, failureOf } from '../../../state/failures/failure.ts';
+import { asNextStep, seeLog } from '../../../state/failures/pure/advice.ts';
+import type { OperationRun, StepResult } from '../../../state/operations/operations.ts';
+import { askService, sayService } from '../../actions/node-service.ts';
+import { memberOf } from '../../runner/follow.ts';
+import { stoppedOnPurpose } from '../../runner/stopped-nodes.ts';
+import { stepName } from '../host/host-apply.ts';
+import { sha256 } from '../host/look.ts';
+import { certificateResources } from '../plan/desired.ts';
+import { allHosts } from './all-hosts.ts';
+import { deliverFiles, type Loading, type NodeOnHost, onEachHost, type Recipients } from './node-files.ts';
+import { restartInTurn } from './rolling.ts';
+import type { ClusterStep, ClusterWork } from './rollout.ts';
+
+/** What a node reports once it uses these files. */
+export function loadedDigestOf({ authority, peer, client, trust = '' }: NodeKeys): string {
+  return sha256(`${authority}${peer.certificate}${client.certificate}${trust}`);
+}
+
+export interface CertificateHosts extends Recipients {
+  /** Nodes of earlier releases that were restarted. */
+  readonly restarted: Set<NodeOnHost>;
+  /** Nodes that were down when they last got files. `failed`: they could not start, and are not tried again. */
+  readonly down: Map<NodeOnHost, 'failed' | 'leftStopped'>;
+}
+
+export function certificateHosts(all: readonly NodeOnHost[]): CertificateHosts {
+  return { all, leftOut: new Map(), restarted: new Set(), down: new Map() };
+}
+
+/**
+ * `authority`: the one that will sign, null for a new one. Fails with `wrongClock`, and with the first host's error if
+ * none answers.
+ */
+export function checkClocks(to: Recipients, authority: string | null): ClusterStep {
+  const run = async (work: ClusterWork) => {
+    const { port, clock } = work.parts;
+    const wrong: { host: string; text: string }[] = [];
+    await onEachHost(work, { to, row: 'Check host' }, async ({ host }) => {
+      const { hostUnixMs } = await port.gather(host.hostId, work.run.signal, { again: true });
+      if (hostUnixMs === null) return { state: 'unknown', detail: 'it does not tell its time' };
+      const nowUnixMs = clock();
+      const seen = howHostSeesNew({ hostUnixMs, nowUnixMs, authority });
+      if (seen === null) return { state: 'succeeded', detail: 'its clock accepts new certificates' };
+      const off = `${formatDuration(roughly(Math.abs(hostUnixMs - nowUnixMs)))} ${hostUnixMs < nowUnixMs ? 'behind' : 'ahead of'}`;
+      const verdict = seen === 'expired' ? 'expired, or nearly so' : 'not valid yet';
+      wrong.push({ host: host.name, text: `${off} this computer's: new certificates would be ${verdict} there` });
+      return { state: 'skipped', detail: `its clock is ${off} this computer's` };
+    });
+    if (wrong.length === 0) return;
+    const names = wrong.map(({ host }) => host);
+    throw new FailureError({
+      kind: 'wrongClock',
+      message: `${wrong.map(({ host, text }) => `The clock of ${host} is ${text}.`).join(' ')} Nothing was changed.`,
+      nextStep: `Compare \`date -u\` on ${listed(names)} and on this computer, and set the clock that is wrong. Then run this again.`,
+      remedies: [{ kind: 'checkHosts', hosts: names }],
+    });
+  };
+  return {
+    title: "Compare the hosts' clocks",
+    risk: 'none',
+    says: "compare the hosts' clocks with this computer's",
+    run,
+  };
+}
+
+interface Installation {
+  /** Begins the titles of its steps and rows. */
+  readonly stage: string;
+  /** Its line in the preview. */
+  readonly says: string;
+  readonly renews: Renews;
+  /** Clients cannot connect anyway, and a restarted node would find no peer that it can trust. */
+  readonly isExpired: boolean;
+}
+
+/** After these steps, each node that is not left out uses its files, or will at its next start. */
+export function installCertificates(
+  to: CertificateHosts,
+  installation: Installation,
+): [deliver: ClusterStep, restart: ClusterStep] {
+  const { stage, says, renews } = installation;
+  const earlier: NodeOnHost[] = [];
+  const judge = async (work: ClusterWork, one: NodeOnHost, loading: Loading): Promise<StepResult> => {
+    if (loading === 'notSeen') throw notLoaded(work, one);
+    if (loading === 'down') return start(work, one, to.down);
+    to.down.delete(one);
+    if (loading === 'loaded') return { state: 'succeeded', detail: `${one.member.name} uses them` };
+    earlier.push(one);
+    return { state: 'skipped', detail: `${one.member.name} is of an earlier release, and needs a restart` };
+  };
+  return [
+    deliverFiles({
+      title: `${stage}: bring the nodes their files`,
+      says,
+      to,
+      rows: { write: `${stage}: Certificates`, load: `${stage}: Load` },
+      async filesOf({ parts, cluster }, member) {
+        const keys = await parts.keysOf(cluster.clusterId).ofNode(member, renews);
+        return {
+          resourcesIn: (place) => certificateResources({ place, member, keys, digest: sha256 }),
+          version: loadedDigestOf(keys),
+        };
+      },
+      versionIn: ({ certificates }) => certificates?.digest,
+      judge,
+    }),
+    {
+      title: `${stage}: restart the nodes of earlier releases`,
+      risk: 'stopsVoter',
+      applies: () => earlier.length > 0,
+      async run(work) {
+        await restartAll(work, earlier, installation);
+        for (const one of earlier) to.restarted.add(one);
+      },
+    },
+  ];
+}
+
+function notLoaded({ parts, cluster }: ClusterWork, { member, host }: NodeOnHost): FailureError {
+  const { sample, service } = memberOf(parts.nodes.status(cluster.clusterId), member.nodeId);
+  const alarm = sample?.activeAlarms.find(({ kind }) => kind === 'certificatesUnusable')?.text;
+  const why = sample === null ? (service?.reason ?? 'it does not answer') : (alarm ?? 'it reports others');
+  return new FailureError({
+    kind: 'notAsWanted',
+    host: host.name,
+    message: `${member.name} has its files, but was not seen to load them: ${why}.`,
+    ...asNextStep(seeLog({ cluster: cluster.name, node: member.name })),
+  });
+}
+
+/** Its old files may be the reason that it is down. */
+async function start(work: ClusterWork, one: NodeOnHost, down: CertificateHosts['down']): Promise<StepResult> {
+  const { parts, cluster, run } = work;
+  const { name, nodeId } = one.member;
+  const { disabledBy } = memberOf(parts.nodes.status(cluster.clusterId), nodeId);
+  const isStopped = disabledBy.length > 0 || stoppedOnPurpose(parts.store, cluster.clusterId).has(nodeId);
+  // Data that an earlier release began to replace has no fence.
+  const isSuperseded = unfinishedGeneration(cluster) !== null;
+  if (down.get(one) === 'failed' || isStopped || isSuperseded) {
+    down.set(one, down.get(one) ?? 'leftStopped');
+    return { state: 'skipped', detail: `${name} does not run, and loads them when it starts` };
+  }
+  try {
+    down.delete(one);
+    return await ask(work, one, 'start');
+  } catch (error) {
+    run.signal.throwIfAborted();
+    down.set(one, 'failed');
+    const [why] = failureOf(error).message.split('\n', 1);
+    return { state: 'skipped', detail: `${name} has its files, but cannot start: ${why}` };
+  }
+}
+
+async function restartAll(work: ClusterWork, nodes: readonly NodeOnHost[], { stage, isExpired }: Installation) {
+  const { parts, cluster, run, consent } = work;
+  const { clusterId } = cluster;
+  const step: OperationRun['step'] = (named, action) => run.step({ ...named, step: `${stage}: ${named.step}` }, action);
+  const restart = async (one: NodeOnHost) =>
+    void (await step({ ...stepName(one.host, 'Restart node'), verb: 'restart' }, () => ask(work, one, 'restart')));
+  if (isExpired || isServing(parts.nodes.status(clusterId)) === false) return allHosts(nodes, restart);
+  const turns = nodes.map((one) => ({ ...one, restart: () => restart(one), goBack: () => Promise.resolve(null) }));
+  await restartInTurn(parts.nodes, { clusterId, turns, consent }, { ...run, step });
+}
+
+async function ask(work: ClusterWork, { member, host }: NodeOnHost, call: 'start' | 'restart'): Promise<StepResult> {
+  const { parts, cluster, log, run } = work;
+  const at = { clusterId: cluster.clusterId, nodeId: member.nodeId, hostId: host.hostId };
+  const service = await log.record(host.name, `agent: ${call} ${member.nodeId}`, () =>
+    askService(parts.nodes, { ...at, call, wanted: 'running' }, run.signal),
+  );
+  if (service?.state === 'running') return { state: 'succeeded', detail: `${member.name} is ${sayService(service)}` };
+  throw new FailureError({
+    kind: 'nodeNotRunning',
+    host: host.name,
+    message: `${member.name} does not run: ${service?.reason ?? service?.state ?? 'its host is not reporting'}.`,
+    ...asNextStep(seeLog({ cluster: cluster.name, node: member.name })),
+  });
+}

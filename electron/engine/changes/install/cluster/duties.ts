@@ -1,0 +1,142 @@
+/**
+ * The plan of a change of a cluster's duties: its backups and alerts. It restarts nothing. A host that does not answer
+ * gets the file with the next apply.
+ */
+import { type Duties, type DutiesFile, dutiesText, type Secrets } from '../../../../../cluster-node/contract/duties.ts';
+import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import { dutiesOf, keepSecrets } from '../../../state/certificates/duty-secrets.ts';
+import { FailureError, failureOf } from '../../../state/failures/failure.ts';
+import type { StepResult } from '../../../state/operations/operations.ts';
+import { newestDuties } from '../../adoption/adopted-keys.ts';
+import { findOnHost } from '../../adoption/found-on-host.ts';
+import type { Plan } from '../../runner/change.ts';
+import type { ClusterContext } from '../host/context.ts';
+import { sha256 } from '../host/look.ts';
+import { dutiesResources } from '../plan/desired.ts';
+import {
+  deliverFiles,
+  explained,
+  type Loading,
+  type NodeFacts,
+  type NodeOnHost,
+  observeNodes,
+  type Recipients,
+  reachedOf,
+} from './node-files.ts';
+import type { ClusterWork, ProvisioningParts } from './rollout.ts';
+
+export interface WantedDuties {
+  readonly duties: Omit<Duties, 'revision'>;
+  readonly secrets: Secrets;
+}
+
+export const NO_DUTIES: WantedDuties = { duties: {}, secrets: {} };
+
+export interface DutiesFacts extends NodeFacts {
+  readonly present: WantedDuties;
+}
+
+interface DutiesEdit {
+  readonly title: string;
+  /** Pure. Throws FailureError to refuse. */
+  readonly edit: (present: WantedDuties) => WantedDuties;
+  /** The first sentences of the outcome. */
+  readonly outcome: (edited: WantedDuties) => string;
+}
+
+/** With their secrets. null: there are none. */
+export function storedDuties({ store, keysOf }: Pick<ProvisioningParts, 'store' | 'keysOf'>, clusterId: string) {
+  return dutiesOf(keysOf(clusterId).dir, store.cluster(clusterId));
+}
+
+/** Throws FailureError `notFound`, `noAuthorityKey`. */
+export async function observeDuties(parts: ClusterContext, clusterId: string): Promise<DutiesFacts> {
+  const facts = observeNodes(parts, clusterId);
+  // Only a signed record tells other consoles that they are behind.
+  await parts.keysOf(clusterId).refuseWithoutKey(facts.cluster.name);
+  return { ...facts, present: (await storedDuties(parts, clusterId)) ?? NO_DUTIES };
+}
+
+/** Throws what `edit` throws. */
+export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesEdit): Plan<ProvisioningParts> {
+  const { cluster, nodes, present } = facts;
+  const done = outcome(edit(present));
+  const to: Recipients = { all: nodes, leftOut: new Map() };
+  const stored = { text: '', revision: 0 };
+  const deliver = deliverFiles({
+    title: 'Bring the nodes their settings',
+    says: 'bring them to the hosts that answer, whose nodes load them while they run',
+    to,
+    rows: { load: 'Settings' },
+    filesOf: (_, member) => ({
+      resourcesIn: (place) => dutiesResources({ place, member, duties: stored.text, digest: sha256 }),
+      version: stored.revision,
+    }),
+    versionIn: ({ dutiesRevision }) => dutiesRevision,
+    judge,
+  });
+  return {
+    kind: 'dutiesChange',
+    title,
+    cluster,
+    lock: 'some',
+    steps: [
+      {
+        title: 'Store the settings',
+        risk: 'changesHost',
+        says: 'store the settings on this computer',
+        async run(work) {
+          const file = await store(work, edit, await newest(work, nodes));
+          Object.assign(stored, { text: dutiesText(file), revision: file.duties.revision });
+        },
+      },
+      explained(deliver, (error) => (reachedOf(to).length > 0 ? error : inEffectNowhere(cluster.name, error))),
+    ],
+    outcome() {
+      const names = listed(nodes.filter((one) => to.leftOut.has(one)).map(({ member }) => member.name));
+      return names === '' ? done : `${done} It is not in effect on ${names} until the cluster's plan is applied.`;
+    },
+  };
+}
+
+/** The hosts are ahead if a console of an earlier release has rewritten this console's store. */
+async function newest({ parts, cluster, run }: ClusterWork, all: readonly NodeOnHost[]): Promise<DutiesFile | null> {
+  const { clusterId } = cluster;
+  const here = await storedDuties(parts, clusterId);
+  if (here !== null) return here;
+  const options = { withKeys: true, signal: run.signal };
+  const reached = all.filter(({ host }) => parts.port.isReachable(host.hostId));
+  const found = (await Promise.all(reached.map(({ host }) => findOnHost(parts, host, options)))).flat();
+  return newestDuties(found.flatMap(({ nodes }) => nodes).filter(({ config }) => config?.clusterId === clusterId));
+}
+
+async function store({ parts, cluster }: ClusterWork, edit: DutiesEdit['edit'], before: DutiesFile | null) {
+  const { dir } = parts.keysOf(cluster.clusterId);
+  const { duties, secrets } = edit(before ?? NO_DUTIES);
+  const file = { duties: { ...duties, revision: (before?.duties.revision ?? 0) + 1 }, secrets };
+  await keepSecrets(dir, file, () =>
+    parts.store.putCluster({ ...parts.store.cluster(cluster.clusterId), duties: file.duties }),
+  );
+  return file;
+}
+
+function judge({ cluster }: ClusterWork, { member, host }: NodeOnHost, loading: Loading): StepResult {
+  if (loading === 'down') return { state: 'succeeded', detail: `${member.name} loads them when it starts` };
+  if (loading === 'loaded') return { state: 'succeeded', detail: `${member.name} uses them` };
+  const why = loading === 'notSeen' ? 'was not seen to load them' : 'runs an earlier release, which ignores them';
+  throw new FailureError({
+    kind: 'notAsWanted',
+    host: host.name,
+    message: `${member.name} has the settings, but ${why}.`,
+    nextStep: `Apply the plan of ${cluster.name}.`,
+  });
+}
+
+function inEffectNowhere(cluster: string, error: unknown): FailureError {
+  return new FailureError({
+    kind: 'hostsLeft',
+    message: `The change is stored, but in effect on no node. ${failureOf(error).message}`,
+    nextStep: `Apply the plan of ${cluster}.`,
+    remedies: [{ kind: 'applyPlan', cluster }],
+  });
+}

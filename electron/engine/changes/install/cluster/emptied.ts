@@ -1,0 +1,43 @@
+/** The steps that keep a node from being installed again on a host that has lost it. */
+import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import { advice, objections } from '../../../state/failures/pure/advice.ts';
+import type { StoredCluster } from '../../../state/store/records.ts';
+import { refusedBy } from '../../runner/admission.ts';
+import type { HostApply } from '../host/host-apply.ts';
+import { emptiedMembers, emptiedRefusal, sayEmptied } from '../plan/emptied-hosts.ts';
+import { type ClusterStep, onAllHosts, type Rollout } from './rollout.ts';
+import { isMajority } from './some-hosts.ts';
+
+/** `before`: the cluster before this operation. */
+export const refuseEmptied = (before: StoredCluster): ClusterStep =>
+  onAllHosts('none', {
+    title: 'Refuse to start a voter without its data',
+    run(rollout) {
+      const refusal = emptiedRefusal(before, membersIn(rollout));
+      if (refusal !== null) throw refusedBy(objections([refusal], []));
+    },
+  });
+
+/** For a generation that is continued, since no node can be replaced before it serves. */
+export const leaveOutEmptied = onAllHosts('none', {
+  title: 'Leave out the voters that have lost their data',
+  run(rollout) {
+    const { cluster, hosts, away } = rollout;
+    const emptied = emptiedMembers(cluster, membersIn(rollout));
+    rollout.emptied = hosts.filter(({ wish }) => emptied.some(({ nodeId }) => nodeId === wish.member.nodeId));
+    rollout.hosts = hosts.filter((one) => !rollout.emptied.includes(one));
+    if (isMajority(rollout.hosts.length, hosts.length + away.length)) return;
+    const silent = away.map(({ wish }) => wish.host.name);
+    const first = `Bring back ${listed(silent)} first if you can: the only copy of some writes may be there.`;
+    const check = silent.length === 0 ? [] : [advice(first, { kind: 'checkHosts', hosts: silent })];
+    throw refusedBy(objections([sayEmptied(cluster.name, emptied, 'recover'), ...check], []));
+  },
+});
+
+export function memberOn({ wish: { member, host } }: HostApply) {
+  return { ...member, host: host.name };
+}
+
+function membersIn({ hosts, away }: Rollout) {
+  return [...hosts.map((one) => ({ ...memberOn(one), holds: one.looked.holds })), ...away.map(memberOn)];
+}

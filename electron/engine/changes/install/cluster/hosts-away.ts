@@ -1,0 +1,101 @@
+/** Decides whether a rollout may go on without hosts that do not answer, and says what is left for them. */
+import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import { wayWithout } from '../../../hosts/registry/host-in-use.ts';
+import { isServing } from '../../../monitoring/status/cluster-status.ts';
+import { wayWithoutQuorum } from '../../../monitoring/status/lost-quorum.ts';
+import { FailureError, failureOf } from '../../../state/failures/failure.ts';
+import { type Advice, advice, asNextStep, nextStepOf } from '../../../state/failures/pure/advice.ts';
+import type { HostApply } from '../host/host-apply.ts';
+import type { HostWish } from '../host/host-wish.ts';
+import { allHosts } from './all-hosts.ts';
+import { type ClusterStep, onAllHosts, type Rollout } from './rollout.ts';
+import { hasStoppedWriting, isMajority } from './some-hosts.ts';
+
+/**
+ * Examines the hosts. `needs`: how many must answer. `allWhileServing`: a majority is enough only if the cluster has
+ * lost its quorum, because then the work cannot make it worse. `allToBegin`: for a new cluster.
+ */
+export const checkHosts = (needs: 'all' | 'allToBegin' | 'allWhileServing' | 'majority'): ClusterStep =>
+  onAllHosts('none', {
+    title: 'Check the hosts',
+    async run(rollout) {
+      const { parts, cluster, hosts, run } = rollout;
+      const away = new Map<HostApply, unknown>();
+      await allHosts(hosts, async (one) => {
+        await one.check().catch((error: unknown) => {
+          if (needs === 'all' || parts.hosts.isReachable(one.wish.host.hostId)) throw error;
+          away.set(one, error);
+        });
+      });
+      const [first] = away;
+      if (first === undefined) return;
+      const [{ wish }, error] = first;
+      const status = () => parts.nodes.status(cluster.clusterId);
+      if (!isMajority(hosts.length - away.size, hosts.length)) throw orElse(error, wayWithoutQuorum(status()));
+      if (needs === 'allToBegin') throw orElse(error, wayAround(wish, false));
+      if (needs !== 'majority' && !(await hasStoppedWriting(parts.nodes, cluster.clusterId, run.signal)))
+        throw orElse(error, wayAround(wish, isServing(status()) === true));
+      rollout.hosts = hosts.filter((one) => !away.has(one));
+      rollout.away = [...away.keys()];
+    },
+  });
+
+/** Ends the rollout with this failure if hosts did not answer. */
+export const reportHostsAway = (failure: (rollout: Rollout) => FailureError): ClusterStep =>
+  onAllHosts('none', {
+    title: 'Report the hosts that did not answer',
+    applies: ({ away }) => away.length > 0,
+    run(rollout) {
+      throw failure(rollout);
+    },
+  });
+
+function wayAround({ cluster, member, host }: HostWish, isServed: boolean): Advice {
+  return isServed
+    ? wayWithout({ cluster: cluster.name, node: member.name, host: host.name })
+    : advice(
+        `If ${host.name} is gone for good and ${cluster.name} has never served, destroy the cluster and create it again without that host.`,
+        { kind: 'destroyCluster', cluster: cluster.name },
+      );
+}
+
+/** The failure of a host that does not answer, with advice in case it never answers again. */
+function orElse(error: unknown, way: Advice | null): unknown {
+  if (way === null) return error;
+  const failure = failureOf(error);
+  return new FailureError({ ...failure, ...asNextStep(nextStepOf(failure), way) }, { cause: error });
+}
+
+export function namesOf(work: readonly HostApply[]): string {
+  return listed(work.map((one) => one.wish.member.name));
+}
+
+/** `held`: why nodes were not restarted with the new files. null: all reachable nodes use them. */
+export function hostsLeft({ cluster: { name }, away, stopped }: Rollout, held: string | null = null): FailureError {
+  const hosts = listed(away.map((one) => one.wish.host.name));
+  const does = away.length === 1 ? 'does' : 'do';
+  const missing = away.length === 0 ? '' : ` ${hosts} ${does} not answer and ${does} not have it yet.`;
+  const before = [
+    ...(away.length > 0 ? [`bring back ${hosts}`] : []),
+    ...(held !== null && stopped.length > 0 ? [`start ${namesOf(stopped)}`] : []),
+  ];
+  return new FailureError({
+    kind: 'hostsLeft',
+    message:
+      held === null
+        ? `${name} serves, and the hosts that answer have all changes.${missing}`
+        : `The hosts that answer have all changes, but not all nodes were restarted with them. ${held}${missing}`,
+    nextStep: `To do the rest, ${listed(before)}, then apply the plan again.${held === null ? '' : ' If writes stop before that, apply it at once.'}`,
+    remedies: [{ kind: 'applyPlan', cluster: name }],
+  });
+}
+
+export function notRestarted({ cluster: { name }, away }: Rollout): FailureError {
+  const hosts = listed(away.map(({ wish }) => wish.host.name));
+  return new FailureError({
+    kind: 'notAllRestarted',
+    message: `All nodes of ${name} were restarted but ${namesOf(away)}: ${hosts} ${away.length === 1 ? 'does' : 'do'} not answer.`,
+    nextStep: `Once ${hosts} ${away.length === 1 ? 'answers' : 'answer'}, restart ${namesOf(away)}.`,
+    remedies: away.map(({ wish }) => ({ kind: 'restartNode', cluster: name, node: wish.member.name })),
+  });
+}

@@ -1,0 +1,179 @@
+/**
+ * The step that brings running nodes files which they follow: certificates, trust or duties. It writes only those,
+ * whatever else is pending, and needs no quorum. A host that fails is left out with its reason, and the others go on.
+ */
+import type { HostPlace } from '../../../../../cluster-node/contract/host-layout.ts';
+import { agentTarget } from '../../../hosts/agents/agents.ts';
+import { loginFor } from '../../../hosts/port/host-port.ts';
+import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
+import { FailureError, failureOf } from '../../../state/failures/failure.ts';
+import { limitMs } from '../../../state/failures/limits.ts';
+import { asSentence } from '../../../state/failures/pure/wording.ts';
+import type { StepResult } from '../../../state/operations/operations.ts';
+import type { StoredCluster, StoredHost, StoredMember } from '../../../state/store/records.ts';
+import { memberOf } from '../../runner/follow.ts';
+import { followWork } from '../../runner/work-watch.ts';
+import { agentReady } from '../host/agent-ready.ts';
+import { stepName } from '../host/host-apply.ts';
+import { placeOf } from '../host/look.ts';
+import { scriptFailure } from '../host/script-failure.ts';
+import { applySteps } from '../host/step-script.ts';
+import { type Resource, targetOf } from '../plan/resources.ts';
+import { allHosts } from './all-hosts.ts';
+import type { ClusterStep, ClusterWork, ProvisioningParts } from './rollout.ts';
+
+export interface NodeOnHost {
+  readonly member: StoredMember;
+  readonly host: StoredHost;
+}
+
+export interface NodeFacts {
+  readonly cluster: StoredCluster;
+  readonly nodes: readonly NodeOnHost[];
+}
+
+/** Throws FailureError `notFound`. */
+export function observeNodes({ store, hosts }: Pick<ProvisioningParts, 'store' | 'hosts'>, id: string): NodeFacts {
+  const cluster = store.cluster(id);
+  return { cluster, nodes: store.listMembers(id).map((member) => ({ member, host: hosts.get(member.hostId) })) };
+}
+
+/** The nodes that one change brings files to. A node that is left out stays so for all later steps. */
+export interface Recipients {
+  readonly all: readonly NodeOnHost[];
+  /** Each with its error. */
+  readonly leftOut: Map<NodeOnHost, unknown>;
+}
+
+export function reachedOf({ all, leftOut }: Recipients): NodeOnHost[] {
+  return all.filter((one) => !leftOut.has(one));
+}
+
+export function sayLeftOut({ leftOut }: Recipients): string[] {
+  return [...leftOut].map(
+    ([{ member }, error]) => `${member.name} was left out: ${asSentence(failureOf(error).message)}`,
+  );
+}
+
+/** Fills the row `row` of each host that is not left out. Throws the first error if none remains. */
+export async function onEachHost(
+  { run }: ClusterWork,
+  { to, row }: { to: Recipients; row: string },
+  action: (one: NodeOnHost) => Promise<StepResult>,
+): Promise<void> {
+  const orLeftOut = (one: NodeOnHost) =>
+    action(one).catch((error: unknown): StepResult => {
+      const { kind, message } = failureOf(error);
+      if (run.signal.aborted || kind === 'lockLost') throw error;
+      to.leftOut.set(one, error);
+      return { state: 'skipped', detail: message };
+    });
+  await allHosts(reachedOf(to), async (one) => void (await run.step(stepName(one.host, row), () => orLeftOut(one))));
+  if (reachedOf(to).length === 0) throw [...to.leftOut.values()][0];
+}
+
+type Sample = NonNullable<MemberStatus['sample']>;
+
+interface NodeFiles {
+  readonly resourcesIn: (place: HostPlace) => Resource[];
+  /** What the node reports once it uses them. */
+  readonly version: string | number;
+}
+
+/** `earlierRelease`: it does not follow these files. `notSeen`: it reports others, or nothing, until the timeout. */
+export type Loading = 'loaded' | 'down' | 'earlierRelease' | 'notSeen';
+
+interface Delivery {
+  readonly title: string;
+  readonly says: string;
+  readonly to: Recipients;
+  /** Without `write`, one row stands for both. */
+  readonly rows: { readonly write?: string; readonly load: string };
+  readonly filesOf: (work: ClusterWork, member: StoredMember) => NodeFiles | Promise<NodeFiles>;
+  /** undefined: the node is of an earlier release. */
+  readonly versionIn: (sample: Sample) => NodeFiles['version'] | undefined;
+  /** An error leaves the node out. */
+  readonly judge: (work: ClusterWork, one: NodeOnHost, loading: Loading) => StepResult | Promise<StepResult>;
+}
+
+/** Writes the files on the hosts, and sees the nodes load them. */
+export function deliverFiles({ title, says, to, rows, filesOf, versionIn, judge }: Delivery): ClusterStep {
+  return {
+    title,
+    says,
+    risk: 'changesHost',
+    async run(work) {
+      const versions = new Map<NodeOnHost, NodeFiles['version']>();
+      const write = async (one: NodeOnHost): Promise<StepResult> => {
+        const { resourcesIn, version } = await filesOf(work, one.member);
+        await writeOnHost(work, one, resourcesIn);
+        versions.set(one, version);
+        return { state: 'succeeded', detail: 'written' };
+      };
+      if (rows.write !== undefined) await onEachHost(work, { to, row: rows.write }, write);
+      await onEachHost(work, { to, row: rows.load }, async (one) => {
+        if (rows.write === undefined) await write(one);
+        const loadingIn = (status: MemberStatus) => loadingOf(status, { version: versions.get(one), versionIn });
+        return judge(work, one, await awaitLoading(work, one, loadingIn));
+      });
+    },
+  };
+}
+
+/** The step, with each of its errors replaced by what `explain` makes of it. */
+export function explained(step: ClusterStep, explain: (error: unknown, work: ClusterWork) => unknown): ClusterStep {
+  const run = async (work: ClusterWork) => {
+    try {
+      await step.run(work);
+    } catch (error) {
+      throw explain(error, work);
+    }
+  };
+  return { ...step, run };
+}
+
+/** Fails if the node is not installed. Throws SshError, FailureError. */
+async function writeOnHost(
+  { parts, cluster, claim, log, run: { signal } }: ClusterWork,
+  { member, host }: NodeOnHost,
+  resourcesIn: NodeFiles['resourcesIn'],
+): Promise<void> {
+  const place = placeOf(cluster, parts.hosts.get(host.hostId).facts?.home ?? '');
+  const { config, runDir } = place.node(member.nodeId);
+  const resources = resourcesIn(place);
+  const [what = ''] = resources.map(targetOf);
+  const steps = resources.map((resource) => ({ resource, change: 'update', diff: null, why: '' }) as const);
+  const input = { steps, place: place.name, runDir, fence: claim.fence(place), onlyWith: config };
+  const call = { login: loginFor(cluster, host), signal, log, what: `update ${what}` };
+  await parts.port.run(applySteps, input, call).catch((error: unknown) => {
+    const failure = scriptFailure(error, { host: host.name, what });
+    // A host that has come back since the lock was taken never had it, so no other console need be at work.
+    throw failureOf(failure).kind === 'lockLost' && claim.guardOn({ host, place }) === null ? notLocked(host) : failure;
+  });
+}
+
+function notLocked({ name }: StoredHost): FailureError {
+  const message = `${name} did not answer when the cluster was locked.`;
+  return new FailureError({ kind: 'unreachable', host: name, message, nextStep: 'Run this again.' });
+}
+
+/** null: not known yet. */
+function loadingOf(
+  { sample, service }: MemberStatus,
+  { version, versionIn }: Pick<Delivery, 'versionIn'> & { version: NodeFiles['version'] | undefined },
+): Loading | null {
+  if (sample === null) return service === null || ['running', 'unknown'].includes(service.state) ? null : 'down';
+  const reported = versionIn(sample);
+  return reported === undefined ? 'earlierRelease' : reported === version ? 'loaded' : null;
+}
+
+async function awaitLoading(
+  { parts, cluster, run: { signal } }: ClusterWork,
+  { member, host }: NodeOnHost,
+  loadingIn: (status: MemberStatus) => Loading | null,
+): Promise<Loading> {
+  parts.agents.attach(agentTarget(host, cluster));
+  await agentReady(parts.agents, host, signal);
+  const wait = { clusterId: cluster.clusterId, timeoutMs: limitMs.start, signal };
+  return (await followWork(parts.nodes, wait, (now) => loadingIn(memberOf(now, member.nodeId)))) ?? 'notSeen';
+}

@@ -1,0 +1,248 @@
+/** The steps that changes of a whole cluster are made of. See `../provisioning.ts` for their order. */
+
+import { isServing } from '../../../monitoring/status/cluster-status.ts';
+import { FailureError, failureOf } from '../../../state/failures/failure.ts';
+import { limitMs } from '../../../state/failures/limits.ts';
+import { dataFoldersOf, type StoredMember } from '../../../state/store/records.ts';
+import { memberOf } from '../../runner/follow.ts';
+import { stoppedOnPurpose } from '../../runner/stopped-nodes.ts';
+import { followWork } from '../../runner/work-watch.ts';
+import { takeCapture } from '../host/capture.ts';
+import type { ClusterContext } from '../host/context.ts';
+import type { HostApply } from '../host/host-apply.ts';
+import type { HostWish } from '../host/host-wish.ts';
+import { awaitStarts, verifyServing, waitForQuorum } from '../host/serving.ts';
+import { type PlanRecord, plannedOnHost, whatChanged } from '../plan/plan-record.ts';
+import { allHosts } from './all-hosts.ts';
+import { loadedDigestOf } from './certificate-hosts.ts';
+import { hostsLeft } from './hosts-away.ts';
+import { restartInTurn, type Turn } from './rolling.ts';
+import { type ClusterStep, onAllHosts, type Rollout, WHOLE } from './rollout.ts';
+import { isAboveQuota, isMajority } from './some-hosts.ts';
+import { recordUnmanaged } from './unmanaged-members.ts';
+
+export const QUORUM = { ...WHOLE, step: 'Quorum' };
+export const WRITE_AND_READ = { ...WHOLE, step: 'Write and read' };
+
+/** Comes first, because changes by another console would look like pending changes. */
+export const readRecord = onAllHosts('none', {
+  title: "Read the cluster's record",
+  run: async (rollout) => (rollout.isRecorded = await rollout.claim.look()),
+});
+
+export const refuseStalePlan = (agreed: PlanRecord): ClusterStep =>
+  onAllHosts('none', {
+    title: 'Compare with the agreed plan',
+    run({ hosts }) {
+      const now = hosts.map((one) => plannedOnHost(one.wish.host, one.looked));
+      if (JSON.stringify(now) === JSON.stringify(agreed.hosts)) return;
+      throw new FailureError({
+        kind: 'stalePlan',
+        message: `The plan ${agreed.hash} is no longer what would be done: ${whatChanged(agreed.hosts, now)}. Nothing was changed.`,
+        nextStep: 'Plan again, review the new plan, and apply it.',
+      });
+    },
+  });
+
+export const leaveStopped = onAllHosts('none', {
+  title: 'Leave nodes alone that were stopped on purpose',
+  async run(rollout) {
+    // A restore or recovery starts every node, and so does what finishes it.
+    if (rollout.cluster.beginnings?.at(-1)?.hasServed === false) return;
+    const purpose = stoppedOnPurpose(rollout.parts.store, rollout.cluster.clusterId);
+    rollout.stopped = rollout.hosts.filter((one) => one.mustStart && purpose.has(one.wish.member.nodeId));
+    await allHosts(rollout.stopped, (one) => one.leaveStopped());
+  },
+});
+
+export const countChanges = onAllHosts('none', {
+  title: 'Count the changes',
+  run: (rollout) => (rollout.changes = rollout.hosts.reduce((sum, one) => sum + one.looked.steps.length, 0)),
+});
+
+/** Comes before the lock, which is the first file that Synod creates on a host. */
+export const captureHosts = onAllHosts('none', {
+  title: 'Note the state of the hosts before the first change',
+  run: ({ parts, hosts }) => capture(parts, hosts),
+});
+
+export const ensureAuthority = onAllHosts('none', {
+  title: 'Create the CA if there is none',
+  run: ({ parts, cluster }) => parts.keysOf(cluster.clusterId).ensure(),
+});
+
+export const issueCertificates = onAllHosts('none', {
+  title: "Issue the nodes' certificates",
+  run({ parts, cluster, hosts }) {
+    const keys = parts.keysOf(cluster.clusterId);
+    return allHosts(hosts, async (one) => one.useKeys(await keys.ofNode(one.wish.member)));
+  },
+});
+
+export const installFiles = onAllHosts('changesHost', {
+  title: 'Install the files',
+  async run({ parts, cluster, hosts }) {
+    await allHosts(hosts, (one) => one.put());
+    await parts.keysOf(cluster.clusterId).noteInstalled(hosts.map(({ wish }) => wish.member.nodeId));
+  },
+});
+
+export const startNodes = onAllHosts('stopsVoter', {
+  title: 'Start stopped nodes, and restart one by one those whose files have changed',
+  run: (rollout) =>
+    startAll(rollout).catch((error: unknown) => {
+      const { kind, message } = failureOf(error);
+      throw isPartial(rollout) && kind === 'wouldLoseQuorum' ? hostsLeft(rollout, message) : error;
+    }),
+});
+
+export const restartNodes = onAllHosts('stopsVoter', {
+  title: 'Restart the nodes one by one',
+  run({ parts, cluster: { clusterId }, hosts, away, consent, run }) {
+    const turns = hosts.map((one) => turnOf(one, () => one.restart()));
+    return restartInTurn(parts.nodes, { clusterId, turns, consent, away: slotsOf(away) }, run);
+  },
+});
+
+/** Comes before the hosts are checked again, which forgets the steps. Nodes that stay behind do not fail a repair. */
+export const awaitCertificates = onAllHosts('none', {
+  title: 'Wait until the nodes that were not restarted have read their new certificates',
+  async run(rollout) {
+    const {
+      parts,
+      cluster: { clusterId },
+      hosts,
+      run: { signal },
+    } = rollout;
+    const renewed = hosts.filter(
+      (one) =>
+        !one.mustStart &&
+        !one.mustRestart &&
+        one.looked.steps.some(({ resource }) => resource.phase === 'Certificates'),
+    );
+    await followWork(parts.nodes, { clusterId, timeoutMs: limitMs.start, signal }, (status) => {
+      rollout.behind = renewed.filter(({ wish: { member, keys } }) => {
+        const { sample, service } = memberOf(status, member.nodeId);
+        if (sample === null) return service === null || service.state === 'running';
+        return (
+          keys !== null && sample.certificates !== undefined && sample.certificates.digest !== loadedDigestOf(keys)
+        );
+      });
+      return rollout.behind.length > 0 ? null : true;
+    });
+  },
+});
+
+export const verifyHosts = onAllHosts('none', {
+  title: 'Check the hosts again',
+  run: ({ hosts }) => allHosts(hosts, (one) => one.verify()),
+});
+
+export const awaitQuorum = onAllHosts('none', {
+  title: 'Wait for a quorum',
+  rows: [QUORUM],
+  applies: shouldServe,
+  run: ({ parts, cluster: { clusterId }, run }) =>
+    run.step(QUORUM, async (report) => {
+      await awaitStarts(parts.nodes, { clusterId, report, signal: run.signal });
+      return waitForQuorum(parts.nodes, { clusterId, report }, run.signal);
+    }),
+});
+
+export const noteServing = onAllHosts('none', {
+  title: 'Note that the generation serves',
+  run: ({ parts, cluster, away, emptied }) =>
+    parts.seeds.planted(cluster.clusterId, { isEverywhere: away.length + emptied.length === 0 }),
+});
+
+export const testWrite = onAllHosts('touchesData', {
+  title: 'Write a key and read it from every node',
+  rows: [WRITE_AND_READ],
+  applies: shouldServe,
+  run(rollout) {
+    const { parts, cluster, run } = rollout;
+    return run.step(WRITE_AND_READ, async () =>
+      verifyServing(
+        await parts.ways.toPorts(cluster, startedMembers(rollout)),
+        parts.nodes.status(cluster.clusterId),
+        run.signal,
+      ),
+    );
+  },
+});
+
+export const recordOtherMembers = onAllHosts('changesHost', {
+  title: 'Record members that an etcd client has added',
+  applies: shouldServe,
+  async run(rollout) {
+    if (await recordUnmanaged(rollout.parts, rollout.cluster.clusterId, rollout.claim)) rollout.changes++;
+  },
+});
+
+export function startedMembers({ hosts }: Rollout): StoredMember[] {
+  return hosts.filter((one) => !one.wish.staysStopped).map((one) => one.wish.member);
+}
+
+/** False if the nodes that were stopped on purpose leave no majority. Nodes on hosts that do not answer may still vote. */
+export function shouldServe(rollout: Rollout): boolean {
+  const started = startedMembers(rollout).length;
+  return rollout.away.length > 0 || isMajority(started, started + rollout.stopped.length);
+}
+
+function isPartial({ away, stopped }: Rollout): boolean {
+  return away.length + stopped.length > 0;
+}
+
+async function startAll(rollout: Rollout): Promise<void> {
+  const {
+    parts,
+    cluster: { clusterId },
+    hosts,
+    run,
+  } = rollout;
+  const running = hosts.filter((one) => one.mustRestart);
+  const isDown = !hosts.some((one) => one.mustStart) && isServing(parts.nodes.status(clusterId)) === false;
+  await allHosts(
+    hosts.filter((one) => !running.includes(one)),
+    (one) => one.start(),
+  );
+  if (running.length === 0) return;
+  // The leader's agent is needed for the hand-over before its turn comes. Failures appear there.
+  await Promise.allSettled(running.map((one) => one.wakeAgent()));
+  if (!isDown) await waitForQuorum(parts.nodes, { clusterId }, run.signal).catch(() => undefined);
+  const turns = running.map((one) => ({
+    ...turnOf(one, () => one.start()),
+    // Changes are not undone, because they may be needed to restore the rest of the cluster.
+    ...(isPartial(rollout) && { goBack: () => Promise.resolve(null) }),
+  }));
+  const isRepair = isAboveQuota(parts.nodes.status(clusterId));
+  await restartInTurn(
+    parts.nodes,
+    { clusterId, turns, consent: rollout.consent, isRepair, away: slotsOf(rollout.away) },
+    run,
+  );
+}
+
+function slotsOf(hosts: readonly HostApply[]): number[] {
+  return hosts.map(({ wish }) => wish.member.memberSlot);
+}
+
+function turnOf(one: HostApply, restart: () => Promise<void>): Turn {
+  const { member, host } = one.wish;
+  return { member, host, restart, goBack: () => one.goBack() };
+}
+
+export async function capture(parts: ClusterContext, work: readonly HostApply[]): Promise<void> {
+  await allHosts(work, async ({ wish, looked }) => {
+    if (looked.steps.length === 0) return;
+    await takeCapture(parts, {
+      ...captureOf(wish, looked),
+      nowUnixMs: parts.clock(),
+      isUntouched: !looked.place.roots.some((root) => looked.observed.entries.has(root)),
+    });
+  });
+}
+
+export function captureOf({ host, member }: HostWish, { place, gathered }: HostApply['looked']) {
+  return { hostId: host.hostId, place, home: gathered.facts.home, dataFolders: dataFoldersOf(member) };
+}

@@ -1,0 +1,94 @@
+/** What a plan says about a company's authorities. */
+import type { NodeAddresses } from '../../../../../cluster-node/contract/node-addresses.ts';
+import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../../contract/certificates.ts';
+import { clientCasIn, sayClientCas } from '../../../state/certificates/client-trust.ts';
+import type { ClusterKeys } from '../../../state/certificates/cluster-keys.ts';
+import { refuseWhatGoRefuses } from '../../../state/certificates/go-rules.ts';
+import { dayOf, type Issuer, viewOf, whyCannotSign } from '../../../state/certificates/issuer.ts';
+import type { KeptCas } from '../../../state/certificates/kept-cas.ts';
+import { namesForClients } from '../../../state/certificates/names.ts';
+import { failureOf } from '../../../state/failures/failure.ts';
+import { type Advice, failureAsAdvice } from '../../../state/failures/pure/advice.ts';
+import type { StoredMember } from '../../../state/store/records.ts';
+import type { ClusterDraft } from '../plan/plan-record.ts';
+
+interface Nodes {
+  /** Those that need a new certificate. */
+  readonly members: readonly NodeAddresses[];
+  readonly tlsSans: readonly string[] | undefined;
+  /** Missing: it does not exist yet. */
+  readonly cluster?: string;
+  readonly nowUnixMs: number;
+}
+
+/** Why the intermediate cannot sign for these nodes. */
+export async function unsignable(issuer: Issuer | null, { members, tlsSans = [], ...at }: Nodes): Promise<Advice[]> {
+  if (issuer === null || members.length === 0) return [];
+  const hosts = [...new Set(members.flatMap((member) => namesForClients(member, tlsSans)))];
+  const failure = await whyCannotSign(issuer, { ...at, hosts });
+  return failure === null ? [] : [failureAsAdvice(failureOf(failure))];
+}
+
+/** Why the intermediate cannot sign for a node after its move. A move that keeps its names needs no signature. */
+export async function unsignableMove(
+  issuer: Issuer | null,
+  { before, moved, ...at }: Omit<Nodes, 'members'> & Record<'before' | 'moved', Moving>,
+): Promise<Advice[]> {
+  const [was, is] = [before, moved].map((member) =>
+    namesForClients(member, at.tlsSans ?? [])
+      .toSorted()
+      .join(),
+  );
+  return unsignable(issuer, { ...at, members: was === is ? [] : [moved] });
+}
+
+type Moving = NodeAddresses & Pick<StoredMember, 'formerAddresses'>;
+
+/**
+ * Why the intermediate cannot sign for these further names. Members whose certificates have them already do not count.
+ */
+export async function unsignableNames(
+  keys: ClusterKeys,
+  { members, ...rest }: Omit<Nodes, 'members'> & { readonly members: readonly StoredMember[] },
+): Promise<Advice[]> {
+  const issuer = await keys.issuer();
+  if (issuer === null) return [];
+  const known = await Promise.all(members.map((member) => keys.known(member, rest.tlsSans ?? [])));
+  return unsignable(issuer, { ...rest, members: members.filter((_, at) => known[at] === null) });
+}
+
+interface PlannedCas {
+  readonly refusals: readonly Advice[];
+  readonly warnings: readonly string[];
+  readonly draft: Pick<ClusterDraft, 'ca' | 'clientCas'>;
+}
+
+/** For a new cluster. */
+export async function plannedCas(
+  cas: KeptCas,
+  { ca, clientCas: files = [] }: { ca?: string | undefined; clientCas?: readonly string[] | undefined },
+  nodes: Nodes,
+): Promise<PlannedCas> {
+  try {
+    const issuer = ca === undefined ? null : cas.get(ca);
+    if (issuer !== null) refuseWhatGoRefuses(issuer.chain);
+    const clientCas = await clientCasIn(files, nodes.nowUnixMs);
+    return {
+      refusals: await unsignable(issuer, nodes),
+      warnings: [
+        ...(issuer === null ? [] : [sayIssuer(issuer, nodes.nowUnixMs)]),
+        ...(clientCas.length === 0 ? [] : [sayClientCas(clientCas)]),
+      ],
+      draft: { ...(ca !== undefined && { ca }), ...(clientCas.length > 0 && { clientCas }) },
+    };
+  } catch (error) {
+    return { refusals: [failureAsAdvice(failureOf(error))], warnings: [], draft: {} };
+  }
+}
+
+export function sayIssuer(issuer: Issuer, nowUnixMs: number): string {
+  const { subject, root, untilUnixMs } = viewOf(issuer);
+  const isSoon = untilUnixMs - nowUnixMs < RENEW_CERTIFICATES_BEFORE_MS;
+  const end = `It expires on ${dayOf(untilUnixMs)}, and nothing that it signs lasts longer${isSoon ? ': put a new one in place before then' : ''}.`;
+  return `Clients verify the nodes with the root ${root}, through the intermediate ${subject}. ${end}`;
+}

@@ -1,0 +1,350 @@
+/**
+ * Plans the changes on the hosts for a new or existing cluster. Examines the hosts in parallel and changes nothing.
+ * Plans are stored by hash, so that an operator can approve exactly one, and later differences can be named.
+ */
+import { dutiesText } from '../../../../../cluster-node/contract/duties.ts';
+import type { NodeAddresses } from '../../../../../cluster-node/contract/node-addresses.ts';
+import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_HEARTBEAT_MS } from '../../../../../cluster-node/contract/node-config.ts';
+import type { ClusterPlan } from '../../../../contract/clusters.ts';
+import { nodeAddressesOf } from '../../../../contract/host-network.ts';
+import type { HostAddress } from '../../../../contract/model.ts';
+import { changedSettings, newClusterSettings, type SettingsChange } from '../../../../contract/settings.ts';
+import { isServing } from '../../../monitoring/status/cluster-status.ts';
+import { emptySite } from '../../../monitoring/status/leader-site.ts';
+import { plannedSurvival, risksIn } from '../../../monitoring/status/survival.ts';
+import { unfinishedGeneration } from '../../../monitoring/status/unfinished-order.ts';
+import { certificateWarnings } from '../../../state/certificates/certificate-dates.ts';
+import { dutiesOf } from '../../../state/certificates/duty-secrets.ts';
+import { FailureError } from '../../../state/failures/failure.ts';
+import { limitMs } from '../../../state/failures/limits.ts';
+import { type Advice, joined, objections, remediesOf, textOf } from '../../../state/failures/pure/advice.ts';
+import { newId } from '../../../state/store/ids.ts';
+import { addressOf, asFounder, hasMoved, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
+import { follow } from '../../runner/follow.ts';
+import type { ClusterContext } from '../host/context.ts';
+import type { HostWish } from '../host/host-wish.ts';
+import { type LookedHost, sha256 } from '../host/look.ts';
+import { plannedHost, type WantedPorts } from '../host/planned-host.ts';
+import { type JudgedPlan, planCluster } from '../plan/cluster-plan.ts';
+import { emptiedRefusal } from '../plan/emptied-hosts.ts';
+import { firewallHints } from '../plan/firewall.ts';
+import { objectionsTo } from '../plan/fitness.ts';
+import { targetOfStep } from '../plan/host-plan.ts';
+import {
+  type ClusterDraft,
+  canonicalPlan,
+  type PlannedOnHost,
+  type PlanRecord,
+  plannedOnHost,
+  planRecordSchema,
+} from '../plan/plan-record.ts';
+import { allHosts } from './all-hosts.ts';
+import { leftForLater, lookOrRefuse, wayWithoutHost } from './examine-hosts.ts';
+import { observeQuota } from './low-quota.ts';
+import { plannedCas, unsignable } from './planned-cas.ts';
+
+export interface ClusterRequest {
+  readonly name: string;
+  readonly hostIds: readonly string[];
+  /** null: choose the ports here. */
+  readonly peerPort: number | null;
+  readonly clientPort: number | null;
+  readonly place: 'home' | 'system';
+  /** Keyed by host id. */
+  readonly dataFolders: Readonly<Record<string, string>>;
+  readonly ports?: Readonly<Record<string, WantedPorts>> | undefined;
+  readonly timeouts?: ClusterDraft['timeouts'];
+  readonly settings?: SettingsChange | undefined;
+  readonly ca?: string | undefined;
+  readonly clientCas?: readonly string[] | undefined;
+}
+
+const PLANS = 'plan';
+const PLANS_SEARCHED = 50;
+
+/** Plans a new cluster. */
+export async function planRequest(parts: ClusterContext, request: ClusterRequest): Promise<ClusterPlan> {
+  const judged = await judge(parts, request);
+  if (judged.refusals.length > 0) return refusedPlan(judged, []);
+  const plain = draftOf(parts, request, judged);
+  const nodes = { members: plain.members, tlsSans: plain.settings?.tlsSans, nowUnixMs: parts.clock() };
+  const cas = await plannedCas(parts.cas, request, nodes);
+  if (cas.refusals.length > 0) return refusedPlan(judged, cas.refusals);
+  const draft = { ...plain, ...cas.draft };
+  const { cluster, members } = clusterOfDraft(parts, draft);
+  const warnings = [...judged.warnings, ...cas.warnings];
+  return planOnHosts(parts, { ...judged, warnings }, { draft, wishes: await wishesOf(parts, cluster, members) });
+}
+
+/** Plans changes of an existing cluster. `wanted`: the hosts by which to judge its racks and sites, if not its own. */
+export async function planStoredCluster(
+  parts: ClusterContext,
+  cluster: StoredCluster,
+  wanted?: readonly HostAddress[],
+): Promise<ClusterPlan> {
+  const { hosts, store, dates, clock } = parts;
+  const members = store.listMembers(cluster.clusterId);
+  const placed = wanted ?? members.map(({ hostId }) => hosts.get(hostId));
+  const survival = plannedSurvival(placed);
+  const judged = {
+    ...(survival.length > 0 && { survival }),
+    name: cluster.name,
+    members: members.map((member) => ({
+      hostId: member.hostId,
+      host: hosts.get(member.hostId).name,
+      nodeName: member.name,
+      ...nodeAddressesOf(member),
+      peerPort: member.peerPort,
+      clientPort: member.clientPort,
+    })),
+    puts: [],
+    ...objections(
+      [],
+      [
+        (cluster.order ? null : unfinishedGeneration(cluster)) ?? [],
+        certificateWarnings(cluster, { dates, nowUnixMs: clock() }),
+        droppedNames(cluster),
+        risksIn(survival),
+        emptySite(cluster.settings?.leaderSite, placed),
+      ].flat(),
+    ),
+  };
+  const wishes = await wishesOf(parts, withVersions(parts, cluster), members);
+  const refusals = await unsignableNodes(
+    parts,
+    cluster,
+    wishes.flatMap(({ keys, member }) => (keys === null ? member : [])),
+  );
+  refusals.push(...(await observeQuota(parts, cluster)));
+  return refusals.length > 0 ? refusedPlan(judged, refusals) : planOnHosts(parts, judged, { draft: null, wishes });
+}
+
+/** Why the cluster's intermediate cannot sign for nodes with these addresses. */
+export async function unsignableNodes(
+  { keysOf, clock }: ClusterContext,
+  { clusterId, name, settings }: StoredCluster,
+  members: readonly NodeAddresses[],
+): Promise<Advice[]> {
+  const nodes = { members, tlsSans: settings?.tlsSans, cluster: name, nowUnixMs: clock() };
+  return unsignable(await keysOf(clusterId).issuer(), nodes);
+}
+
+/** Uses the versions of this build. So a cluster that was started with an older build continues with this one. */
+export function withVersions(parts: ClusterContext, cluster: StoredCluster): StoredCluster {
+  const { runtimeVersion, nodeBundleVersion } = parts.resources;
+  return { ...cluster, runtimeVersion, releaseVersion: nodeBundleVersion };
+}
+
+/** The wanted state of each host, with existing keys. */
+export async function wishesOf(
+  { hosts, store, keysOf, seeds, nodes }: ClusterContext,
+  cluster: StoredCluster,
+  members: readonly StoredMember[],
+): Promise<HostWish[]> {
+  const keys = keysOf(cluster.clusterId);
+  const duties = await dutiesOf(keys.dir, cluster);
+  const outside = members.some(({ joined }) => joined !== null) ? await nodesOutside(nodes, cluster) : [];
+  const moved = store.listMembers(cluster.clusterId).filter(hasMoved);
+  return Promise.all(
+    members.map(async (member) => ({
+      intent: 'present' as const,
+      host: hosts.get(member.hostId),
+      cluster,
+      member,
+      members,
+      moved: moved.map(addressOf),
+      keys: await keys.known(member, cluster.settings?.tlsSans ?? []),
+      duties: duties === null ? undefined : dutiesText(duties),
+      // Nodes that were added later get the data from the others.
+      seed: member.joined ? null : seeds.of(cluster),
+      staysStopped: member.joined !== null && outside.includes(member.nodeId),
+    })),
+  );
+}
+
+/** Ids of the nodes that the cluster has not taken in. They would fail their clients, so an apply does not start them. */
+async function nodesOutside(nodes: ClusterContext['nodes'], { clusterId }: StoredCluster): Promise<string[]> {
+  // An engine that has just started has heard no node yet.
+  const wait = { clusterId, timeoutMs: limitMs.reports, signal: new AbortController().signal };
+  const status = await follow(nodes, wait, (now) => (isServing(now) === null ? null : now));
+  const members = status !== null && isServing(status) ? status.members : [];
+  return members.filter(({ standing }) => standing === 'outside').map(({ nodeId }) => nodeId);
+}
+
+/**
+ * Without a hash, the newest plan for a new cluster of this name. Otherwise the plan whose hash starts with `hash`.
+ * null: there is none. Throws FailureError `noPlan` if there are several.
+ */
+export function findPlan(parts: ClusterContext, name: string, hash: string | null): PlanRecord | null {
+  const plans = parts.store
+    .listDocuments(PLANS, planRecordSchema, PLANS_SEARCHED)
+    .filter((plan) => plan.name === name && plan.hash.startsWith(hash ?? ''));
+  if (hash !== null && new Set(plans.map((plan) => plan.hash)).size > 1)
+    throw new FailureError({
+      kind: 'noPlan',
+      message: `Several plans of ${name} begin with ${hash}.`,
+      nextStep: 'Nothing was changed. Give more of it.',
+    });
+  return plans[0] ?? null;
+}
+
+async function judge(parts: ClusterContext, request: ClusterRequest) {
+  const { hosts, store, resources } = parts;
+  for (const hostId of request.hostIds) hosts.get(hostId);
+  // A failure appears in the host's reachability, which is then the reason for the refusal.
+  await Promise.allSettled(
+    [...new Set(request.hostIds)].map((hostId) => hosts.gather(hostId, undefined, { again: true })),
+  );
+  const planned = [];
+  for (const hostId of request.hostIds)
+    planned.push(await plannedHost(parts, hostId, request.ports?.[hostId] ?? request));
+  const elsewhere = request.hostIds.flatMap((hostId) => otherPlace(parts, hostId, request.place));
+  const judged = planCluster({
+    name: request.name,
+    hosts: planned,
+    place: request.place,
+    settings: changedSettings(newClusterSettings, request.settings),
+    takenNames: store.listClusters().map((cluster) => cluster.name),
+    runtimeVersion: resources.runtimeVersion,
+    releaseVersion: resources.nodeBundleVersion,
+  });
+  return { ...judged, refusals: [...judged.refusals, ...elsewhere] };
+}
+
+/** A host has one agent, which only manages one place. */
+export function otherPlace({ hosts, store }: ClusterContext, hostId: string, place: ClusterRequest['place']): string[] {
+  return store.listMembersOnHost(hostId).flatMap((member) => {
+    const other = store.getCluster(member.clusterId);
+    if (!other || other.place === place) return [];
+    const { name } = hosts.get(hostId);
+    return [`${name} carries a node of ${other.name} in the ${other.place} place; use that place here, too.`];
+  });
+}
+
+/** Repeated requests get the same ids, so that equal plans have equal hashes. */
+function draftOf(parts: ClusterContext, request: ClusterRequest, judged: Pick<ClusterPlan, 'members'>): ClusterDraft {
+  const { store } = parts;
+  const before = findPlan(parts, request.name, null)?.draft ?? null;
+  const isFree = before !== null && store.getCluster(before.clusterId) === null;
+  const nodeIdOf = (hostId: string) => {
+    const known = isFree ? before.members.find((member) => member.hostId === hostId)?.nodeId : undefined;
+    return known !== undefined && store.getMember(known) === null ? known : newId('n');
+  };
+  return {
+    name: request.name,
+    clusterId: isFree ? before.clusterId : newId('c'),
+    place: request.place,
+    settings: changedSettings(newClusterSettings, request.settings),
+    ...(request.timeouts && { timeouts: request.timeouts }),
+    members: judged.members.map(({ hostId, nodeName, peerPort, clientPort, ...member }) => ({
+      hostId,
+      nodeId: nodeIdOf(hostId),
+      name: nodeName,
+      ...nodeAddressesOf(member),
+      peerPort,
+      clientPort,
+      dataFolder: request.dataFolders[hostId] ?? null,
+    })),
+  };
+}
+
+/** The records of a cluster after its plan was approved. */
+export function clusterOfDraft(
+  parts: ClusterContext,
+  draft: ClusterDraft,
+): { cluster: StoredCluster; members: StoredMember[] } {
+  const { hosts, clock } = parts;
+  const { clusterId, name, place } = draft;
+  const isLab = draft.members.every((member) => hosts.get(member.hostId).origin === 'lab');
+  const cluster = withVersions(parts, {
+    clusterId,
+    name,
+    origin: isLab ? 'lab' : 'operator',
+    createdAtUnixMs: clock(),
+    lifecycle: 'provisioning',
+    runtimeVersion: '',
+    releaseVersion: '',
+    heartbeatMs: DEFAULT_HEARTBEAT_MS,
+    electionTimeoutMs: DEFAULT_ELECTION_TIMEOUT_MS,
+    ...(draft.timeouts ?? parts.timeouts),
+    settings: draft.settings ?? {},
+    place,
+    founders: [],
+    ...((draft.ca ?? draft.clientCas) && { trust: { clientCas: draft.clientCas ?? [], revoked: [] } }),
+  });
+  return {
+    cluster,
+    members: draft.members.map((member, at) => ({ ...member, ...asFounder, clusterId, memberSlot: at + 1 })),
+  };
+}
+
+async function planOnHosts(
+  parts: ClusterContext,
+  judged: JudgedPlan,
+  { draft, wishes }: { draft: ClusterDraft | null; wishes: readonly HostWish[] },
+): Promise<ClusterPlan> {
+  const looked: { wish: HostWish; found: LookedHost | null; refusal: Advice | null }[] = [];
+  await allHosts(wishes, async (wish) => {
+    looked.push(await lookOrRefuse(parts, wish, draft === null));
+  });
+  const foundOf = (wish: HostWish) => looked.find((one) => one.wish === wish);
+  const left = draft === null ? await leftForLater(parts, looked) : [];
+  const refusalsOf = (some: readonly HostWish[]) =>
+    some.flatMap((wish) => {
+      const refusal = foundOf(wish)?.refusal ?? null;
+      return refusal === null ? [] : [joined([refusal, ...(draft === null ? wayWithoutHost(parts, wish) : [])])];
+    });
+  const refusals = refusalsOf(wishes.filter((wish) => !left.includes(wish)));
+  if (refusals.length > 0) return refusedPlan(judged, refusals);
+  const seen = wishes.map((wish) => ({ ...wish.member, host: wish.host.name, holds: foundOf(wish)?.found?.holds }));
+  const emptied = wishes[0] && emptiedRefusal(wishes[0].cluster, seen);
+  if (emptied) return refusedPlan(judged, [emptied]);
+  const inOrder = wishes.flatMap((wish) => {
+    const found = foundOf(wish)?.found;
+    return found ? [{ wish, found }] : [];
+  });
+  const planned = inOrder.map(({ wish, found }) => plannedOnHost(wish.host, found));
+  const record = planRecordOf(judged.name, draft, planned);
+  parts.store.putDocument(PLANS, record.hash, record);
+  const later = refusalsOf(left);
+  const doubts = inOrder.flatMap(({ wish, found }) => objectionsTo(wish.host.name, found.findings).warnings);
+  return {
+    ...judged,
+    warnings: [
+      ...judged.warnings,
+      ...doubts.map(textOf),
+      ...later.map((why) => `Left for a later apply: ${textOf(why)}`),
+    ],
+    ...remediesOf([judged, ...later]),
+    puts:
+      judged.puts.length > 0
+        ? judged.puts
+        : inOrder.flatMap(({ wish, found }) =>
+            found.steps.map((step) => `${wish.host.name}: ${step.change} ${targetOfStep(step)}`),
+          ),
+    hash: record.hash,
+    hosts: inOrder.map(({ wish, found }, at) => ({
+      hostId: wish.host.hostId,
+      host: wish.host.name,
+      steps: planned[at]?.steps ?? [],
+      hints: firewallHints(found.observed.firewalls, wish),
+    })),
+    changes: planned.reduce((sum, host) => sum + host.steps.length, 0),
+  };
+}
+
+export function planRecordOf(name: string, draft: ClusterDraft | null, hosts: readonly PlannedOnHost[]): PlanRecord {
+  const plan = { name, draft, hosts: [...hosts] };
+  return { ...plan, hash: sha256(canonicalPlan(plan)).slice(0, 16) };
+}
+
+function droppedNames({ settings, lastApplied }: StoredCluster): string[] {
+  const dropped = (lastApplied?.settings.tlsSans ?? []).filter((name) => !settings?.tlsSans?.includes(name));
+  return dropped.map((name) => `The certificates lose the name ${name}: clients that use it can no longer connect.`);
+}
+
+/** The plan without steps, with these refusals added. */
+export function refusedPlan(plan: JudgedPlan, more: readonly Advice[]): ClusterPlan {
+  const refusals = [...plan.refusals, ...more.map(textOf)];
+  return { ...plan, refusals, ...remediesOf([plan, ...more]), hash: null, hosts: [], changes: 0 };
+}

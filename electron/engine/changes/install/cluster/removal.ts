@@ -1,0 +1,225 @@
+/** Destroys a cluster, or continues that. Members leave the store as soon as their hosts are clean, and the keys last. */
+import { hostPlace } from '../../../../../cluster-node/contract/host-layout.ts';
+import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import { wayToForget } from '../../../hosts/registry/host-in-use.ts';
+import { FailureError, failureOf } from '../../../state/failures/failure.ts';
+import { advice, asNextStep, joined, nextStepOf } from '../../../state/failures/pure/advice.ts';
+import { dataFoldersOf, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
+import { forgetKnownRecord } from '../../record/known-records.ts';
+import { planChange } from '../../runner/admission.ts';
+import type { Change, Looking } from '../../runner/change.ts';
+import { compareWithCapture, forgetCapture } from '../host/capture.ts';
+import type { ClusterContext } from '../host/context.ts';
+import { HostApply, hostStepsOf } from '../host/host-apply.ts';
+import type { HostWish } from '../host/host-wish.ts';
+import { isAlone, nodeFolderOn } from '../plan/gone.ts';
+import { allHosts } from './all-hosts.ts';
+import type { NodeOnHost } from './node-files.ts';
+import { captureOf } from './phases.ts';
+import { type ClusterWork, type ProvisioningParts, rowsOn, WHOLE } from './rollout.ts';
+
+interface Facts {
+  readonly before: StoredCluster;
+  /** Also those that were removed and still have files. */
+  readonly nodes: readonly NodeOnHost[];
+}
+
+export const destroy: Change<{ clusterId: string }, Facts, ProvisioningParts> = {
+  name: 'destroy',
+  observe: (parts, { clusterId }) => ({
+    before: parts.store.cluster(clusterId),
+    nodes: parts.store.listNodes(clusterId).map((member) => ({ member, host: parts.hosts.get(member.hostId) })),
+  }),
+  plan(_, { before, nodes }) {
+    const hosts = nodes.map(({ host }) => host);
+    const { name, clusterId, place, lifecycle } = before;
+    const beforeDestroy = lifecycle === 'destroying' ? before.beforeDestroy : lifecycle;
+    const cluster: StoredCluster = { ...before, lifecycle: 'destroying', beforeDestroy };
+    const count = new Set(hosts.map(({ hostId }) => hostId)).size;
+    const gone = `${name} is gone from ${count === 1 ? 'its host' : count === 0 ? 'its hosts' : `all ${count} hosts`}.`;
+    const proofs: string[] = [];
+    let isBegun = false;
+    return {
+      kind: 'clusterDestroy',
+      title: `Destroy ${name}`,
+      cluster,
+      confirms: { name, refusal: `Destroying ${name} deletes its data; its name was not repeated.` },
+      unfinished: 'judged',
+      lock: 'reachable',
+      steps: [
+        {
+          title: 'Mark the cluster as being destroyed',
+          risk: 'none',
+          run: ({ parts }) => parts.store.putCluster(cluster),
+        },
+        {
+          title: 'Take the nodes off their hosts',
+          risk: 'touchesData',
+          saysOnHosts: nodes.flatMap((node) => sayTakingOff(before, node)),
+          rows: [{ ...WHOLE, step: 'Lock' }, ...hosts.flatMap((host) => rowsOn([host], ...hostStepsOf('gone', place)))],
+          run(work) {
+            isBegun = true;
+            return takeAllOff(work, proofs);
+          },
+        },
+        { title: 'Forget the cluster and its keys', risk: 'none', run: ({ parts }) => forgetCluster(parts, clusterId) },
+      ],
+      outcome: () => [gone, ...proofs.toSorted()].join(' '),
+      onFailure({ parts }, error) {
+        if (!isBegun) parts.store.putCluster(before);
+        return error;
+      },
+    };
+  },
+};
+
+export async function previewDestruction(parts: Looking<ProvisioningParts>, clusterId: string) {
+  const { plan } = await planChange(parts, destroy, { order: { clusterId } });
+  return plan.steps.flatMap(({ saysOnHosts = [] }) => saysOnHosts);
+}
+
+function sayTakingOff({ place }: StoredCluster, { member, host }: NodeOnHost) {
+  const { configDir, stateDir } = hostPlace(place, '~').node(member.nodeId);
+  const chosen = dataFoldersOf(member).map((folder) => nodeFolderOn(folder, member.nodeId));
+  const programs = place === 'home' ? '~/.synod' : '/opt/synod';
+  return [
+    `stop ${member.name} and delete ${listed([...new Set([configDir, stateDir, ...chosen])])}`,
+    ...(place === 'system' ? ['remove the timer that reads the drives for it'] : []),
+    `remove the programs (runtime, release) in ${programs} that no other node there uses`,
+    'check that nothing of it is left',
+  ].map((what) => ({ host: host.name, what }));
+}
+
+/** For a destruction that has deleted nothing. Changes no host. */
+export const abandonDestruction: Change<{ clusterId: string }, StoredCluster, ProvisioningParts> = {
+  name: 'abandonDestruction',
+  observe: ({ store }, { clusterId }) => store.cluster(clusterId),
+  plan(_, cluster) {
+    const { name, beforeDestroy = 'incomplete' } = cluster;
+    const kept = { ...cluster, lifecycle: beforeDestroy, beforeDestroy: undefined };
+    return {
+      kind: 'membersChange',
+      title: `Abandon the unfinished change of ${name}`,
+      cluster,
+      unfinished: 'judged',
+      lock: 'ignore',
+      steps: [{ title: 'Keep the cluster', risk: 'none', run: ({ parts }) => parts.store.putCluster(kept) }],
+      outcome({ run }) {
+        if (beforeDestroy === 'provisioned') return `${name} stays as it is.`;
+        run.recommend([{ kind: 'applyPlan', cluster: name }]);
+        return `${name} stays. Apply the plan: it starts nodes that were stopped, and tells other consoles.`;
+      },
+    };
+  },
+};
+
+/** Removes all that this console keeps of a cluster. */
+export async function forgetCluster({ store, seeds, keysOf }: ClusterContext, clusterId: string): Promise<void> {
+  store.removeCluster(clusterId);
+  seeds.forget(clusterId);
+  await keysOf(clusterId).remove();
+  forgetKnownRecord(store, clusterId);
+}
+
+/**
+ * Each host goes its own way, so that one that fails does not hold up the others. Adds to `proofs`. Throws FailureError
+ * `incomplete` with what remains.
+ */
+async function takeAllOff({ parts, cluster, claim, run, log }: ClusterWork, proofs: string[]): Promise<void> {
+  const { clusterId } = cluster;
+  const nodes = parts.store
+    .listNodes(clusterId)
+    .map((member) => new HostApply(parts, goneWish(parts, cluster, member), { run, log, fence: claim.fence }));
+  try {
+    await allHosts([...Map.groupBy(nodes, (one) => one.wish.host.hostId).values()], async (onHost) => {
+      // If a host has two nodes, the second one also removes the files that both used.
+      for (const one of onHost) proofs.push(...(await takeOff(parts, one)));
+    });
+  } catch (error) {
+    const left = nodes.filter((one) => parts.store.getMember(one.wish.member.nodeId) !== null);
+    const away = [...new Set(left.map(({ wish }) => wish.host))].filter(
+      ({ hostId }) => !parts.hosts.isReachable(hostId),
+    );
+    throw incomplete(
+      parts.store.cluster(clusterId),
+      { left: await Promise.all(left.map(sayLeft)), away: away.map(({ name }) => name) },
+      error,
+    );
+  }
+}
+
+/** Returns the proof, if there is one. */
+async function takeOff(parts: ClusterContext, one: HostApply): Promise<string[]> {
+  const { store } = parts;
+  await one.check();
+  await one.remove((phase) => {
+    const now = store.cluster(one.wish.cluster.clusterId);
+    // Stopped nodes need an apply. Deleted data leaves no way back.
+    if (now.beforeDestroy)
+      store.putCluster({ ...now, beforeDestroy: phase === 'Stop node' ? 'incomplete' : undefined });
+  });
+  await one.verify();
+  const proof = await prove(parts, one);
+  store.removeMember(one.wish.member.nodeId);
+  return proof === null ? [] : [proof];
+}
+
+export function goneWish(parts: ClusterContext, cluster: StoredCluster, member: StoredMember): HostWish {
+  return {
+    intent: 'gone',
+    cluster,
+    member,
+    members: [member],
+    moved: [],
+    host: parts.hosts.get(member.hostId),
+    keys: null,
+    seed: null,
+  };
+}
+
+/**
+ * Compares the host with its state before Synod, in one sentence. null: other nodes remain, or that state is unknown.
+ */
+export async function prove(parts: ClusterContext, { wish, looked }: HostApply): Promise<string | null> {
+  if (!isAlone(looked.gone, looked.observed)) return null;
+  const request = captureOf(wish, looked);
+  const proof = await compareWithCapture(parts, request);
+  if (proof === null) return null;
+  forgetCapture(parts.store, wish.host.hostId);
+  const since = new Date(proof.takenAtUnixMs).toISOString();
+  const { name } = wish.host;
+  return proof.differences.length === 0
+    ? `${name} equals what it was at ${since} (files, users, units and rules: ${proof.compared} compared).`
+    : `${name} differs from what it was at ${since} in ${proof.differences.length} of ${proof.compared}: ${proof.differences.slice(0, 5).join(', ')}.`;
+}
+
+/** Describes what remains on a host. */
+async function sayLeft(one: HostApply): Promise<string> {
+  const { host, member, cluster } = one.wish;
+  const left = await one.left();
+  const where = cluster.place === 'home' ? `~/.synod/nodes/${member.nodeId}` : `/etc/synod/nodes/${member.nodeId}`;
+  if (left === null) return `${host.name}: ${where} as far as known; the host cannot be checked`;
+  return `${host.name}: ${left.length === 0 ? 'nothing' : left.slice(0, 10).join(', ')}`;
+}
+
+function incomplete(
+  cluster: StoredCluster,
+  { left, away }: { left: readonly string[]; away: readonly string[] },
+  cause: unknown,
+): FailureError {
+  const failure = failureOf(cause);
+  const abandon = { kind: 'abandonChange', cluster: cluster.name } as const;
+  return new FailureError(
+    {
+      ...failure,
+      kind: 'incomplete',
+      message: `${cluster.name} is not gone everywhere: ${failure.message.replace(/\.?$/, '.')} Left on the hosts: ${left.join('; ')}.`,
+      ...asNextStep(
+        joined([nextStepOf(failure), 'Then destroy it again, which removes the rest.']),
+        ...(cluster.beforeDestroy ? [advice('Nothing was deleted yet, so you can also abandon it.', abandon)] : []),
+        ...away.map(wayToForget),
+      ),
+    },
+    { cause },
+  );
+}

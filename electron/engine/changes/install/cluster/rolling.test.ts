@@ -1,0 +1,100 @@
+/** Tests when a rolling restart waits for a quorum of the others, when waiting is in vain, and what its rollback restarts. */
+import { expect, it } from 'vitest';
+import type { Change, Example } from '../../../monitoring/status/observed-example.ts';
+import { failureOf } from '../../../state/failures/failure.ts';
+import type { OperationRun } from '../../../state/operations/operations.ts';
+import { asFounder } from '../../../state/store/records.ts';
+import { down, ScriptedCluster } from '../../actions/cluster-under-test.ts';
+import { restartInTurn, type Turn } from './rolling.ts';
+
+const clusterId = 'c-00000001';
+const leaderless: Change = { sample: { role: 'follower', quorumConnected: false, believedLeader: 0, leaderBallot: 0 } };
+const run = { signal: new AbortController().signal, step: async () => undefined } as unknown as OperationRun;
+
+function turnOf(cluster: ScriptedCluster, slot: number, then = () => {}): Turn {
+  const member = { ...cluster.status().members[slot - 1]!, ...asFounder, clusterId, dataFolder: null };
+  const note = (what: string) => void cluster.happened.push(`${what} ${slot}`);
+  return {
+    member,
+    host: { hostId: member.hostId, name: `host-${slot}` },
+    restart: async () => {
+      note('restarts');
+      then();
+    },
+    goBack: async () => {
+      note('puts back');
+      return async () => note('restarts');
+    },
+  };
+}
+
+/** What happens until node-1 is restarted, in a cluster that stays as it is. */
+async function restartOfFirst(example: Example, away: number[] = []): Promise<string[]> {
+  const cluster = new ScriptedCluster(example);
+  const { happened } = cluster;
+  const turns = [{ ...turnOf(cluster, 1), goBack: async () => null }];
+  await restartInTurn(cluster, { clusterId, turns, away }, run).catch((error) => happened.push(failureOf(error).kind));
+  return happened.flatMap((what) => (what.endsWith('Turn') ? [] : what.replace(' 1', '')));
+}
+
+it.for([1, 2])('does not wait where all of %i voters are needed', async (voters) => {
+  expect(await restartOfFirst({ voters })).toEqual(['restarts']);
+});
+
+it('is refused at once where the missing node is stopped, or its host was found not to answer', async () => {
+  expect(await restartOfFirst({ voters: 3, change: { 3: down('stopped') } })).toEqual(['wouldLoseQuorum']);
+  expect(await restartOfFirst({ voters: 3, change: { 3: { never: true } } }, [3])).toEqual(['wouldLoseQuorum']);
+});
+
+it.for([down('restarting'), { never: true }])('waits for a node that may still come: %j', async (missing) => {
+  expect(await restartOfFirst({ voters: 3, change: { 3: missing } })).toEqual(['waits', 'wouldLoseQuorum']);
+});
+
+it('waits once for a leader, and not at all where too few nodes run', async () => {
+  const apart = { 1: leaderless, 2: leaderless, 3: down('stopped') };
+  expect(await restartOfFirst({ voters: 3, change: apart })).toEqual(['waits', 'restarts']);
+  expect(await restartOfFirst({ voters: 3, change: { ...apart, 2: down('stopped') } })).toEqual(['restarts']);
+});
+
+it('restarts each node within the turn', async () => {
+  const cluster = new ScriptedCluster({ voters: 3 });
+  await restartInTurn(cluster, { clusterId, turns: [turnOf(cluster, 2), turnOf(cluster, 3)] }, run);
+  expect(cluster.happened.join()).toBe('takeTurn,restarts 2,releaseTurn,takeTurn,restarts 3,releaseTurn');
+});
+
+/** node-2 is restarted, then node-3 fails to start. */
+async function rollback(voters: number, { isSeen }: { isSeen: boolean }) {
+  const cluster = new ScriptedCluster({ voters });
+  const fails = () => {
+    if (isSeen) cluster.example = { voters, change: { 3: down('stopped') } };
+    else cluster.answer = () => ({ kind: 'wouldLoseQuorum', reason: 'node-3 does not answer.' });
+    throw new Error('node-3 does not run.');
+  };
+  const turns = [turnOf(cluster, 2), turnOf(cluster, 3, fails)];
+  const { message } = await restartInTurn(cluster, { clusterId, turns }, run).then(() => ({ message: '' }), failureOf);
+  const happened = cluster.happened.filter((what) => what !== 'waits');
+  return { message, after: happened.slice(happened.indexOf('puts back 2') + 1) };
+}
+
+it.for([true, false])('rolls back without restarting a node that the quorum needs; seen: %s', async (isSeen) => {
+  const { message, after } = await rollback(3, { isSeen });
+  expect(after).not.toContain('restarts 2');
+  expect(message).toMatch(/previous files of .*node-2 were put back too, but take effect only with a restart/);
+});
+
+it('rolls back a node that the quorum can spare, within the turn', async () => {
+  expect((await rollback(5, { isSeen: true })).after).toEqual(['takeTurn', 'restarts 2', 'releaseTurn']);
+});
+
+it('restarts a node that does not work first', async () => {
+  const cluster = new ScriptedCluster({ voters: 5, change: { 3: down('stopped') } });
+  await restartInTurn(cluster, { clusterId, turns: [turnOf(cluster, 2), turnOf(cluster, 3)] }, run);
+  expect(cluster.happened.filter((what) => what.startsWith('restarts'))).toEqual(['restarts 3', 'restarts 2']);
+});
+
+it('ends without a wait, a further restart or a rollback when it is stopped', async () => {
+  const [cluster, stop] = [new ScriptedCluster({ voters: 3 }), new AbortController()];
+  const turns = [turnOf(cluster, 2, () => stop.abort()), turnOf(cluster, 3)];
+  await expect(restartInTurn(cluster, { clusterId, turns }, { ...run, signal: stop.signal })).rejects.toThrow('abort');
+  expect(cluster.happened.filter((what) => !what.endsWith('Turn'))).toEqual(['restarts 2']);
+});

@@ -1,0 +1,243 @@
+/**
+ * Restarts running nodes one by one while the cluster keeps working. Followers come first, and the leader last, after
+ * it has handed over. The next node waits until the previous one has caught up. If a node does not recover, all nodes
+ * get their previous files back, and those that the quorum can spare are restarted with them.
+ */
+import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import type { Consent } from '../../../../contract/consent.ts';
+import { inRestartOrder } from '../../../../contract/restart-order.ts';
+import type { NodePort } from '../../../monitoring/live/node-port.ts';
+import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
+import { isCutByFault } from '../../../monitoring/status/node-words.ts';
+import { FailureError, failureOf } from '../../../state/failures/failure.ts';
+import { limitMs } from '../../../state/failures/limits.ts';
+import { asNextStep } from '../../../state/failures/pure/advice.ts';
+import type { OperationRun } from '../../../state/operations/operations.ts';
+import type { StoredMember } from '../../../state/store/records.ts';
+import { heirOf, runFailover } from '../../actions/hand-over.ts';
+import { awaitCatchUp, requireCatchUp } from '../../runner/catch-up.ts';
+import { consentOf, needsEveryVoter } from '../../runner/consent.ts';
+import { follow, headNow, memberOf } from '../../runner/follow.ts';
+import { canSpare, healFirst, staysWithoutQuorum } from '../../runner/stop-obstacles.ts';
+import { checkStop, type Stopping, stopVoter } from '../../runner/stop-voter.ts';
+import { followWork } from '../../runner/work-watch.ts';
+
+/** Number of unexpected changes of leader before the operation fails. */
+const HAND_OVERS = 10;
+
+export interface Turn {
+  readonly member: StoredMember;
+  readonly host: { readonly hostId: string; readonly name: string };
+  /** Throws FailureError. */
+  readonly restart: () => Promise<void>;
+  /** Restores the previous files, and returns how to restart the node with them. null: there are none. Throws FailureError. */
+  readonly goBack: () => Promise<(() => Promise<void>) | null>;
+}
+
+export interface Rolling {
+  readonly clusterId: string;
+  readonly turns: readonly Turn[];
+  /** Missing: writes may stop only if the quorum needs every voter. */
+  readonly consent?: Consent | undefined;
+  /** The restarts may take the quorum for a moment, because clients cannot write without them either. */
+  readonly isRepair?: boolean;
+  /** Member slots of the nodes whose hosts were found not to answer. */
+  readonly away?: readonly number[];
+}
+
+/** What the restarts of one operation share. */
+type Restarts = Omit<Stopping, 'nodeId'>;
+
+/** Throws the errors of `stopVoter` and FailureError `cutByFault` before the next restart, `notLevel`, and those of a restart. */
+export async function restartInTurn(port: NodePort, rolling: Rolling, run: OperationRun): Promise<void> {
+  const { clusterId, away, isRepair = false } = rolling;
+  const restarted: Turn[] = [];
+  const left = [...rolling.turns];
+  let found = await leaderAwaited(port, clusterId, run);
+  const given = rolling.consent ?? consentOf(found, { outage: needsEveryVoter(found) });
+  const consent = { ...given, outage: given.outage || isRepair };
+  const restarts: Restarts = { verb: 'restart', consent, away, signal: run.signal };
+  try {
+    for (let lost = 0; left.length > 0; ) {
+      run.signal.throwIfAborted();
+      const turn = next(found, left);
+      const stop = { ...restarts, nodeId: turn.member.nodeId };
+      // Even where writes may stop, a node that is about to work again can prevent that.
+      if (isRepair) await checkStop(port, { ...stop, consent: given }).catch(() => undefined);
+      const status = await checkStop(port, stop);
+      if (isKeptOut(status, turn)) throw cutByFault(status, turn);
+      // If the leader has changed meanwhile, another node may be next.
+      if (await handOver(port, { stop, isLast: ++lost === HAND_OVERS }, run)) {
+        lost = 0;
+        await stopVoter(port, stop, () => {
+          left.splice(left.indexOf(turn), 1);
+          restarted.push(turn);
+          return restart(port, { clusterId, turn }, run);
+        });
+      }
+      if (left.length > 0) found = await leaderAwaited(port, clusterId, run);
+    }
+  } catch (error) {
+    if (run.signal.aborted) throw error;
+    throw await allBack(port, { restarts, restarted, left, error }, run);
+  }
+}
+
+/** The status once it shows a leader, or once waiting for one is in vain. */
+async function leaderAwaited(port: NodePort, clusterId: string, { signal }: OperationRun): Promise<ClusterStatus> {
+  const wait = { clusterId, timeoutMs: limitMs.election, signal };
+  const status = await followWork(port, wait, (now) => (now.leader !== null || staysWithoutQuorum(now) ? now : null));
+  return status ?? port.status(clusterId);
+}
+
+function next({ working, leader }: ClusterStatus, left: readonly Turn[]): Turn {
+  const [turn] = inRestartOrder(left, ({ member: { memberSlot } }) => ({
+    works: working.includes(memberSlot),
+    leads: memberSlot === leader?.memberSlot,
+  }));
+  if (turn === undefined) throw new RangeError('no turn is left');
+  return turn;
+}
+
+/** Hands leadership over if the node leads and can be spared. Returns false if the leader has changed meanwhile. */
+async function handOver(port: NodePort, at: { stop: Stopping; isLast: boolean }, run: OperationRun): Promise<boolean> {
+  const {
+    nodeId,
+    consent: { clusterId },
+  } = at.stop;
+  const status = port.status(clusterId);
+  const { memberSlot } = memberOf(status, nodeId);
+  const heir = heirOf(status, memberSlot);
+  if (status.leader?.memberSlot !== memberSlot || !heir || !canSpare(status, nodeId)) return true;
+  const wait = { clusterId, timeoutMs: limitMs.election, signal: run.signal };
+  try {
+    await runFailover(port, run, { clusterId, target: heir.nodeId });
+    return true;
+  } catch (error) {
+    const hasMoved = error instanceof FailureError && ['notLeader', 'transferFailed'].includes(error.failure.kind);
+    if (at.isLast || !hasMoved) throw error;
+    // The current observations are older than the hand-over. So waits for newer ones that show who leads.
+    await follow(port, wait, (now) => (isHeardAgain(now, status, memberSlot) ? now : null));
+    return false;
+  }
+}
+
+/** True if the node has sent a new sample, or others follow another leader. */
+function isHeardAgain(now: ClusterStatus, before: ClusterStatus, memberSlot: number): boolean {
+  const heardAt = (status: ClusterStatus) =>
+    status.members.find((member) => member.memberSlot === memberSlot)?.observation?.observedAtUnixMs ?? 0;
+  return heardAt(now) > heardAt(before) || now.leader?.ballot !== before.leader?.ballot;
+}
+
+/**
+ * True if writes stop anyway: with one or two voters, no node can be missing, and without a leader, there are no
+ * writes.
+ */
+function isUnavoidable(status: ClusterStatus): boolean {
+  return needsEveryVoter(status) || status.leader === null;
+}
+
+/** True if the node is cut off, so its recovery could not be seen with any files. */
+function isKeptOut(status: ClusterStatus, { member: { memberSlot, nodeId } }: Turn): boolean {
+  // A fault is known a moment before the node is seen to suffer from it.
+  const reached = status.voters.filter((other) => status.cut.bothWays(memberSlot, other));
+  if (reached.length < status.quorumSize) return true;
+  return !status.working.includes(memberSlot) && isCutByFault(memberOf(status, nodeId), status);
+}
+
+function cutByFault(status: ClusterStatus, { member, host }: Turn): FailureError {
+  return new FailureError({
+    kind: 'cutByFault',
+    host: host.name,
+    message: `An injected fault cuts ${member.name} off from the others, so it could not be seen to work after a restart.`,
+    ...asNextStep(healFirst(status)),
+  });
+}
+
+async function restart(port: NodePort, at: { clusterId: string; turn: Turn }, run: OperationRun): Promise<void> {
+  const { clusterId, turn } = at;
+  const before = port.status(clusterId);
+  const exceptPid = memberOf(before, turn.member.nodeId).service?.pid ?? null;
+  const head = headNow(before);
+  await turn.restart();
+  await run.step({ ...turn.host, host: turn.host.name, step: 'Catch up' }, async (report) => {
+    const wanted = { clusterId, nodeId: turn.member.nodeId, head, exceptPid, report, signal: run.signal };
+    try {
+      return await requireCatchUp(port, { ...wanted, isPointless: isUnavoidable }, 'was restarted');
+    } catch (error) {
+      const status = port.status(clusterId);
+      throw !run.signal.aborted && isKeptOut(status, turn) ? cutByFault(status, turn) : error;
+    }
+  });
+}
+
+/** Undoes the restarts, last one first. Returns the failure with the result of that. */
+async function allBack(
+  port: NodePort,
+  at: { restarts: Restarts; restarted: readonly Turn[]; left: readonly Turn[]; error: unknown },
+  run: OperationRun,
+): Promise<FailureError> {
+  const failure = failureOf(at.error);
+  const back: string[] = [];
+  const needed: string[] = [];
+  const failed: string[] = [];
+  for (const turn of [...at.restarted.toReversed(), ...at.left]) {
+    const { name, nodeId } = turn.member;
+    try {
+      const again = await turn.goBack();
+      if (again === null) continue;
+      const isBack =
+        !at.restarted.includes(turn) || (await restartBack(port, { stop: { ...at.restarts, nodeId }, again }, run));
+      (isBack ? back : needed).push(name);
+    } catch (error) {
+      failed.push(`${name} (${failureOf(error).message})`);
+    }
+  }
+  const said = [
+    back.length > 0 ? ` What ${back.join(', ')} ran on before was put back.` : '',
+    needed.length > 0
+      ? ` The previous files of ${listed(needed)} were put back too, but take effect only with a restart, which could stop writes now.`
+      : '',
+    failed.length > 0 ? ` The rollback failed on ${failed.join(', ')}.` : '',
+  ];
+  return new FailureError({ ...failure, message: `${failure.message}${said.join('')}` }, { cause: at.error });
+}
+
+/** Returns false if the node may not be stopped. */
+async function restartBack(
+  port: NodePort,
+  { stop, again }: { stop: Stopping; again: () => Promise<void> },
+  run: OperationRun,
+): Promise<boolean> {
+  const {
+    nodeId,
+    consent: { clusterId },
+  } = stop;
+  const before = port.status(clusterId);
+  const { service } = memberOf(before, nodeId);
+  let isStopped = false;
+  const work = async () => {
+    isStopped = true;
+    await again();
+    await awaitCatchUp(port, {
+      clusterId,
+      nodeId,
+      head: headNow(before),
+      exceptPid: service?.pid ?? null,
+      signal: run.signal,
+    });
+  };
+  try {
+    // A node that does not run is only started, and the cluster may need just that.
+    if (service !== null && service.pid === null) await work();
+    else {
+      await checkStop(port, stop);
+      await handOver(port, { stop, isLast: false }, run);
+      await stopVoter(port, stop, work);
+    }
+    return true;
+  } catch (error) {
+    if (isStopped || run.signal.aborted) throw error;
+    return false;
+  }
+}

@@ -1,0 +1,26 @@
+/** When an apply may go on without a host that does not answer. */
+import { expect, it } from 'vitest';
+import type { NodePort } from '../../../monitoring/live/node-port.ts';
+import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
+import type { GenerationBeginning } from '../../../monitoring/status/observed-cluster.ts';
+import { type Change, NOW, observedExample } from '../../../monitoring/status/observed-example.ts';
+import { hasStoppedWriting, isMajority } from './some-hosts.ts';
+
+const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };
+
+/** No node has reported, so nothing tells that the cluster ever worked, except these. */
+function afterBeginnings(beginnings: GenerationBeginning[]): Promise<boolean> {
+  const observed = observedExample({ voters: 3, change: { 1: stopped, 2: stopped, 3: stopped } });
+  const status = clusterStatusOf({ ...observed, cluster: { ...observed.cluster, beginnings } });
+  const port = { observations: { waitFor: async () => null }, status: () => status } as unknown as NodePort;
+  return hasStoppedWriting(port, observed.cluster.clusterId, new AbortController().signal);
+}
+
+it('counts a cluster whose restore was interrupted as one that has stopped, and a new one not', async () => {
+  expect(await afterBeginnings([{ kind: 'restore', beganAtUnixMs: NOW, hasServed: false }])).toBe(true);
+  expect(await afterBeginnings([])).toBe(false);
+});
+
+it('a majority is more than half', () => {
+  expect([isMajority(1, 3), isMajority(2, 3), isMajority(2, 4), isMajority(1, 1)]).toEqual([false, true, false, true]);
+});

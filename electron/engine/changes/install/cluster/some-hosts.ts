@@ -1,0 +1,28 @@
+/** Helps to change a cluster if some hosts do not answer or it takes no writes. */
+import type { NodeReader } from '../../../monitoring/live/node-port.ts';
+import { type ClusterStatus, isServing } from '../../../monitoring/status/cluster-status.ts';
+import { limitMs } from '../../../state/failures/limits.ts';
+import { followWork } from '../../runner/work-watch.ts';
+
+export function isMajority(some: number, all: number): boolean {
+  return some > all / 2;
+}
+
+/** True if every working node refuses puts for its quota. A new quota takes effect with a restart. */
+export function isAboveQuota({ members, working }: ClusterStatus): boolean {
+  const samples = members.flatMap(({ memberSlot, sample }) => (working.includes(memberSlot) && sample) || []);
+  return (
+    samples.length > 0 && samples.every(({ activeAlarms }) => activeAlarms.some(({ kind }) => kind === 'memoryShort'))
+  );
+}
+
+/** True if the cluster has worked before but takes no writes now. Then work on the reachable hosts cannot make it worse. */
+export async function hasStoppedWriting(port: NodeReader, clusterId: string, signal: AbortSignal): Promise<boolean> {
+  const wait = { clusterId, timeoutMs: limitMs.election, signal };
+  const serving = await followWork(port, wait, (now) => (isServing(now) ? now : null));
+  if (serving !== null) return isAboveQuota(serving);
+  const status = port.status(clusterId);
+  // After an interrupted restore or recovery, no node has run in the present generation.
+  const hasWorked = status.configId > 0 || (status.cluster.beginnings?.length ?? 0) > 0;
+  return hasWorked && isServing(status) === false;
+}

@@ -1,0 +1,72 @@
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import {
+  ownAddressLines,
+  parseBadNames,
+  parseOwnAddress,
+  peerNamesLines,
+} from '../../../hosts/registry/own-address.ts';
+import { addressFindings } from '../plan/address-fitness.ts';
+
+/** Runs shell lines with only these programs. */
+function shell(lines: string, programs: readonly string[], reachedAt = '192.0.2.11'): string {
+  const PATH = mkdtempSync(join(tmpdir(), 'synod-path-'));
+  onTestFinished(() => rmSync(PATH, { recursive: true }));
+  for (const program of programs) symlinkSync(join('/usr/bin', program), join(PATH, program));
+  const input = `say() { printf '%s=%s\\n' "$1" "$2"; }\n${lines}\nexit 0`;
+  const env = { PATH, SSH_CONNECTION: `192.0.2.1 50000 ${reachedAt} 22` };
+  return execFileSync('/bin/sh', ['-s'], { input, env, encoding: 'utf8', stdio: 'pipe' });
+}
+
+// The resolver reads 0x7f000101 as 127.0.1.1 and refuses a..b, both without asking a server.
+describe.skipIf(process.platform !== 'linux')("a host's own address", () => {
+  it.for(['python3', 'perl'])('is resolved and bound by %s', (program) => {
+    const tried = (address: string, reachedAt?: string) =>
+      parseOwnAddress(shell(ownAddressLines(address), [program], reachedAt));
+    expect(tried('0x7f000101')).toMatchObject({ state: 'local', resolved: '127.0.1.1' });
+    expect(tried('0x7f000101', '127.0.1.1').state).toBe('usable');
+    expect(tried('203.0.113.77').state).toBe('foreign');
+    expect(tried('a..b')).toMatchObject({ state: 'unresolved', resolved: null });
+  });
+
+  it('is still resolved without an interpreter', () => {
+    const lines = ownAddressLines('0x7f000101');
+    expect(parseOwnAddress(shell(lines, ['timeout', 'getent', 'awk'])).state).toBe('local');
+    expect(parseOwnAddress(shell(lines, [])).state).toBe('untried');
+  });
+
+  it.for([
+    ['fe80::1%2 192.0.2.11 192.0.2.12', '192.0.2.11', []],
+    ['fe80::1%2 fe80::2%3', 'fe80::1%2', ['db1']],
+  ] as const)('is link-local only if there is no other among %s', ([results, resolved, bad]) => {
+    const resolver = `timeout() { printf '%s STREAM db1\\n' ${results}; }\n`;
+    expect(parseOwnAddress(shell(resolver + ownAddressLines('db1'), [])).resolved).toBe(resolved);
+    expect(parseBadNames(shell(resolver + peerNamesLines(['db1']), [])).map(({ name }) => name)).toEqual(bad);
+  });
+
+  it.for(['192.0.2.11', '127.0.0.21', 'localhost'])('needs no program if it is %s', (address) => {
+    expect(parseOwnAddress(shell(ownAddressLines(address), []))).toMatchObject({ state: 'usable', resolved: address });
+  });
+
+  it('is refused with the line of /etc/hosts that gives it', () => {
+    const own = parseOwnAddress(
+      'reachedAt=192.0.2.11\nbind=bound 127.0.1.1\nhostsLine=2 127.0.1.1\nhostsLine=5 192.0.2.11\n',
+    );
+    expect(addressFindings({ address: 'db1' }, { ownAddress: own })[0]).toMatchObject({
+      refusal: 'wrongAddress',
+      found: expect.stringContaining('db1 is 127.0.1.1 (line 2 of /etc/hosts)'),
+      nextStep: expect.stringContaining('Make db1 mean 192.0.2.11'),
+    });
+  });
+
+  it("and its peers' names are bad if they are unknown or lead back to the host", () => {
+    const lines = peerNamesLines(['0x7f000101', '0xc000020c', 'a..b', '127.0.0.1', '2001:db8::1']);
+    expect(parseBadNames(shell(lines, ['timeout', 'getent']))).toEqual([
+      { name: '0x7f000101', resolved: '127.0.1.1' },
+      { name: 'a..b', resolved: null },
+    ]);
+  });
+});

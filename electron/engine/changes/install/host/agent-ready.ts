@@ -1,0 +1,57 @@
+/** Waits until a host's agent answers. */
+import { Patience } from '../../../../../cluster-node/basics/patience.ts';
+import type { AgentState } from '../../../hosts/agents/agent-session.ts';
+import type { Agents } from '../../../hosts/agents/agents.ts';
+import { FailureError, failureOf } from '../../../state/failures/failure.ts';
+import { limitMs } from '../../../state/failures/limits.ts';
+
+/** The session reconnects automatically. After this many failures, waiting does not help. */
+const HOPELESS_AFTER_LOSSES = 3;
+
+/** Throws FailureError `agentNotReady` with the agent's last error. Call `agents.attach` before. */
+export async function agentReady(
+  agents: Agents,
+  host: { hostId: string; name: string },
+  signal: AbortSignal,
+): Promise<void> {
+  const { promise, resolve, reject } = Promise.withResolvers<void>();
+  let losses = 0;
+  const see = (state: AgentState | null) => {
+    if (state?.kind === 'ready') resolve();
+    if (state?.kind === 'lost' && ++losses >= HOPELESS_AFTER_LOSSES) reject(notReady(host.name, state));
+  };
+  const stop = agents.listen({
+    onSample: () => undefined,
+    onNodeEvents: () => undefined,
+    onState: (hostId, state) => hostId === host.hostId && see(state),
+  });
+  // An attempt that is under way ends by itself if the host is dead.
+  const isSlow = () => agents.stateOf(host.hostId)?.kind === 'connecting';
+  const onLate = () => reject(notReady(host.name, agents.stateOf(host.hostId)));
+  const patience = new Patience(limitMs.start, onLate, { isSlow });
+  const onAbort = () => reject(signal.reason);
+  signal.addEventListener('abort', onAbort);
+  if (signal.aborted) onAbort();
+  see(agents.stateOf(host.hostId));
+  try {
+    await promise;
+  } finally {
+    stop();
+    patience.stop();
+    signal.removeEventListener('abort', onAbort);
+  }
+}
+
+function notReady(host: string, state: AgentState | null): FailureError {
+  const why = state?.kind === 'lost' ? failureOf(state.reason) : null;
+  return new FailureError(
+    {
+      ...why,
+      kind: 'agentNotReady',
+      host,
+      message: `The agent on ${host} does not answer${why ? `: ${why.message}` : '.'}`,
+      nextStep: why?.nextStep ?? 'Check that programs can be run from the home folder there, then run this again.',
+    },
+    { cause: state?.kind === 'lost' ? state.reason : undefined },
+  );
+}

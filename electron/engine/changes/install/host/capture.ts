@@ -1,0 +1,166 @@
+/**
+ * Records the state of a host before the first change by Synod, and compares it after the last node was removed. It
+ * contains everything that Synod and its tools write to: names, owners and modes in /opt, /etc and the state folders,
+ * users, groups, Synod's units and firewall rules. For nodes in the home folder: that folder and its systemd settings. Log
+ * files, caches and changes by others are not included.
+ */
+import * as z from 'zod';
+import type { HostPlace } from '../../../../../cluster-node/contract/host-layout.ts';
+import { type HostReader, loginFor } from '../../../hosts/port/host-port.ts';
+import type { ReadingScript } from '../../../hosts/port/script.ts';
+import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
+import type { FleetStore } from '../../../state/store/store.ts';
+import type { ClusterContext } from './context.ts';
+
+const CAPTURES = 'capture';
+const captureSchema = z.object({
+  takenAtUnixMs: z.number(),
+  place: z.string(),
+  lines: z.array(z.string()),
+  /** Data folders that `lines` contains. Missing in old captures. */
+  folders: z.array(z.string()).optional(),
+});
+type Capture = z.infer<typeof captureSchema>;
+
+const stat = `-exec stat -c 'file %n %F %a %U:%G' {} +`;
+/** The shadow tools leave backup copies and a lock file. */
+const notTheTools = `! -path '/etc/*-' ! -path '/etc/.pwd.lock'`;
+
+function ownPlaces({ place, home }: Pick<CaptureRequest, 'place' | 'home'>): string {
+  return place.name === 'home'
+    ? `find ${shellQuote(home)} -maxdepth 1 ${stat} 2>/dev/null
+find ${shellQuote(`${home}/.config`)} -maxdepth 4 ${stat} 2>/dev/null
+[ ! -d /run/systemd/system ] || { [ -e "/var/lib/systemd/linger/$(id -un)" ] && echo 'linger on' || echo 'linger off'; }`
+    : `find /etc -xdev ${notTheTools} ${stat} 2>/dev/null
+find /opt -xdev -maxdepth 3 ${stat} 2>/dev/null
+find /var/lib /run /srv /usr/local -xdev -maxdepth 1 ${stat} 2>/dev/null
+sed 's/^/user /' /etc/passwd
+sed 's/^/group /' /etc/group
+systemctl list-unit-files --no-legend --no-pager --plain 'synod*' 2>/dev/null | grep -Ev ' (transient|generated|runtime)( |$)' | sed 's/  */ /g; s/ *$//; s/^/unit /'
+nft -s list ruleset 2>/dev/null | sed 's/^/nft /'
+iptables-save 2>/dev/null | sed '/^#/d; s/\\[[0-9:]*\\]//; s/^/iptables /'`;
+}
+
+function captureScript(finds: readonly string[]): string {
+  return `synod_main() {
+LC_ALL=C; export LC_ALL
+{
+${finds.join('\n')}
+} | sort -u
+printf 'end\\n'
+}
+synod_main
+`;
+}
+
+export interface CaptureRequest {
+  readonly hostId: string;
+  readonly place: HostPlace;
+  readonly home: string;
+  /** Data folders that the operator has chosen. */
+  readonly dataFolders: readonly string[];
+}
+
+function inFolders(folders: readonly string[]): string[] {
+  return folders.map((folder) => `find ${shellQuote(folder)} -maxdepth 2 ${stat} 2>/dev/null`);
+}
+
+export interface CaptureInput {
+  /** null: only the folders. */
+  readonly whole: Pick<CaptureRequest, 'place' | 'home'> | null;
+  readonly folders: readonly string[];
+}
+
+/** Returns sorted lines, such as `file PATH directory 755 root:root`. */
+export const captureHost: ReadingScript<CaptureInput, string[]> = {
+  name: 'capture',
+  effect: 'reads',
+  limits: { maxOutputBytes: 32 << 20 },
+  shell: ({ whole, folders }) => captureScript([...(whole === null ? [] : [ownPlaces(whole)]), ...inFolders(folders)]),
+  read: (stdout) => {
+    const lines = stdout.trimEnd().split('\n');
+    if (lines.pop() !== 'end') throw new RangeError('the host did not say everything');
+    // A login shell may print other text first.
+    return lines.filter((line) => /^(file|user|group|unit|nft|iptables|linger) /.test(line));
+  },
+};
+
+function capture(port: HostReader, request: CaptureRequest, input: CaptureInput): Promise<string[]> {
+  return port.read(captureHost, input, { login: loginFor({ place: request.place.name }, request) });
+}
+
+/**
+ * Takes the capture. If there is one already, only adds missing folders. `isUntouched`: Synod has not changed the
+ * host yet.
+ */
+export async function takeCapture(
+  parts: ClusterContext,
+  request: CaptureRequest & { nowUnixMs: number; isUntouched: boolean },
+): Promise<void> {
+  const { store, port } = parts;
+  const { hostId, place, dataFolders, nowUnixMs: takenAtUnixMs } = request;
+  const known = store.getDocument(CAPTURES, hostId, captureSchema);
+  if (known !== null) return addFolders(parts, { request, known });
+  if (!request.isUntouched) return;
+  const lines = await capture(port, request, { whole: request, folders: dataFolders });
+  const taken: Capture = { takenAtUnixMs, place: place.name, lines, folders: [...dataFolders] };
+  store.putDocument(CAPTURES, hostId, taken);
+}
+
+async function addFolders(
+  { store, port }: ClusterContext,
+  { request, known }: { request: CaptureRequest; known: Capture },
+): Promise<void> {
+  const covered = foldersIn(known, request);
+  const added = request.dataFolders.filter((folder) => !covered.includes(folder));
+  if (added.length === 0) return;
+  const lines = [...new Set([...known.lines, ...(await capture(port, request, { whole: null, folders: added }))])];
+  store.putDocument(CAPTURES, request.hostId, { ...known, lines, folders: [...covered, ...added] });
+}
+
+function foldersIn({ folders, lines }: Capture, { dataFolders }: CaptureRequest): readonly string[] {
+  return folders ?? dataFolders.filter((folder) => lines.some((line) => line.startsWith(`file ${folder} directory `)));
+}
+
+export interface Proof {
+  readonly takenAtUnixMs: number;
+  /** Number of compared entries. */
+  readonly compared: number;
+  /** `+ ` for new entries, `- ` for missing ones. */
+  readonly differences: readonly string[];
+}
+
+/** null: there is no capture, because the host was adopted from another console. */
+export async function compareWithCapture(
+  { store, port }: ClusterContext,
+  request: CaptureRequest,
+): Promise<Proof | null> {
+  const before = store.getDocument(CAPTURES, request.hostId, captureSchema);
+  if (before === null || before.place !== request.place.name) return null;
+  const found = await capture(port, request, { whole: request, folders: foldersIn(before, request) });
+  // Captures of earlier releases say nothing of lingering.
+  const isLinger = (line: string) => line.startsWith('linger ');
+  const now = before.lines.some(isLinger) ? found : found.filter((line) => !isLinger(line));
+  // They also list all units, which takes systemd half a second. Whether a unit is enabled shows in /etc anyway.
+  const then = before.lines.filter((line) => !/^unit (?!synod)/.test(line));
+  const [was, is] = [new Set(then), new Set(now)];
+  return {
+    takenAtUnixMs: before.takenAtUnixMs,
+    compared: then.length,
+    differences: [
+      ...now.filter((line) => !was.has(line)).map((line) => `+ ${line}`),
+      ...then.filter((line) => !is.has(line)).map((line) => `- ${line}`),
+    ],
+  };
+}
+
+export function forgetCapture(store: FleetStore, hostId: string): void {
+  store.removeDocument(CAPTURES, hostId);
+}
+
+/** Folders that existed before Synod, according to the capture. Empty without one. */
+export function keptFolders(store: FleetStore, hostId: string): ReadonlySet<string> {
+  const { lines } = store.getDocument(CAPTURES, hostId, captureSchema) ?? { lines: [] };
+  const folders = lines.flatMap((line) => /^file (.+) directory \d+ \S+$/.exec(line)?.[1] ?? []);
+  return new Set(folders);
+}

@@ -1,0 +1,63 @@
+/** Finds out whether a node in the system place can get at a data folder. Its unit and its user both limit that. */
+import { SYSTEM_USER } from '../../../../../cluster-node/contract/host-layout.ts';
+import type { ReadingScript } from '../../../hosts/port/script.ts';
+import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
+import { type Finding, fail, refusing } from '../plan/check-item.ts';
+import { HIDDEN_FOLDERS } from '../plan/unit.ts';
+
+/** What keeps the node out: its unit hides `path`, or the mode of `path` does not let its user in. */
+export interface Closed {
+  readonly why: 'hidden' | 'mode';
+  readonly path: string;
+}
+
+/** For root. null: the node can use the folder. */
+export const closedFolder: ReadingScript<string, Closed | null> = {
+  name: 'closedFolder',
+  effect: 'reads',
+  shell: closedFolderLines,
+  read: parseClosed,
+};
+
+/**
+ * Shell lines for root. They change nothing. Links count on both sides: /data may lead into /home, and /home to
+ * /var/home. A folder with an access list counts as open.
+ */
+export function closedFolderLines(folder: string): string {
+  return `folder=${shellQuote(folder)}
+real=$(readlink -m "$folder")
+for top in ${HIDDEN_FOLDERS.join(' ')} $(readlink -m ${HIDDEN_FOLDERS.join(' ')}); do
+  for path in "$folder" "$real"; do case "$path/" in "$top"/*) printf 'closed\\thidden\\t%s\\n' "$top" ;; esac; done
+done
+groups=" ${SYSTEM_USER} $(id -nG ${SYSTEM_USER} 2>/dev/null) "
+for path in "$folder" "$real"; do
+  while [ -n "$path" ]; do
+    [ ! -d "$path" ] || ls -ldL "$path" | { read -r mode _ owner group _
+      case "$mode $owner" in ?????????[xt]*|??????????+*|???[xs]*" ${SYSTEM_USER}") exit ;; esac
+      case "$mode$groups" in ??????[xs]*" $group "*) exit ;; esac
+      printf 'closed\\tmode\\t%s\\n' "$path"; }
+    path=\${path%/*}
+  done
+done`;
+}
+
+export function parseClosed(stdout: string): Closed | null {
+  const [, why, path = ''] = /^closed\t(hidden|mode)\t(.+)$/m.exec(stdout) ?? [];
+  return why === 'hidden' || why === 'mode' ? { why, path } : null;
+}
+
+export function closedFolderFinding(closed: Closed | null, folder: string): Finding | null {
+  if (closed === null) return null;
+  const { why, path } = closed;
+  const [found, nextStep] =
+    why === 'hidden'
+      ? [`its unit hides ${path} from it`, 'Choose a folder elsewhere, such as below /srv or /var/lib.']
+      : [
+          `the user ${SYSTEM_USER} may not enter ${path}`,
+          `Allow that (\`chmod o+x ${shellQuote(path)}\`), or choose another folder.`,
+        ];
+  return refusing(
+    'noRights',
+    fail('data folder', `A node in the system place cannot use ${folder}: ${found}`, nextStep),
+  );
+}

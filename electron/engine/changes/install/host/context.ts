@@ -1,0 +1,24 @@
+/** The contexts of code that plans and installs a cluster. */
+
+import type { HostPort } from '../../../hosts/port/host-port.ts';
+import type { LiveContext } from '../../../monitoring/live/context.ts';
+import type { NodePort } from '../../../monitoring/live/node-port.ts';
+import type { Looking } from '../../runner/change.ts';
+import type { Seeds } from './seeds.ts';
+import type { Shipping } from './shipped-files.ts';
+
+/** For previews, and for everything else that only looks at a cluster's hosts. */
+export interface ClusterContext extends Looking<LiveContext> {
+  readonly shipping: Shipping;
+  readonly seeds: Seeds;
+  /** Replaces the default timeouts of a new cluster. */
+  readonly timeouts?: { readonly heartbeatMs: number; readonly electionTimeoutMs: number } | undefined;
+}
+
+/** For code that changes hosts. */
+export interface ApplyContext extends ClusterContext, LiveContext {
+  readonly port: HostPort;
+  readonly nodes: NodePort;
+  /** Seconds until an operation lock on a host expires, unless it is renewed. */
+  readonly lockSeconds: number;
+}

@@ -1,0 +1,376 @@
+/**
+ * Applies the plan for one node on one host: looks, plans, executes the steps phase by phase, and looks again. Used
+ * both to install and to remove a node. If the connection breaks, reconnects and plans the remaining steps again.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { HostPlace } from '../../../../../cluster-node/contract/host-layout.ts';
+import type { ServiceState } from '../../../../../cluster-node/contract/sample.ts';
+import { formatBytes } from '../../../../../cluster-node/contract/wording.ts';
+import { agentTarget } from '../../../hosts/agents/agents.ts';
+import { type HostCall, loginFor } from '../../../hosts/port/host-port.ts';
+import { isConnectionBroken } from '../../../hosts/ssh/basics/ssh-error.ts';
+import type { CommandLog } from '../../../state/audit/command-log.ts';
+import { consoleIdOf } from '../../../state/audit/this-console.ts';
+import { beforeChanges, FailureError, type FailureFacts } from '../../../state/failures/failure.ts';
+import { asNextStep, seeLog } from '../../../state/failures/pure/advice.ts';
+import { counted } from '../../../state/failures/pure/wording.ts';
+import type { OperationRun, StepName, StepReport, StepResult } from '../../../state/operations/operations.ts';
+import { transferReport } from '../../../state/operations/transfer.ts';
+import { askService, sayService } from '../../actions/node-service.ts';
+import type { NodeKeyFiles } from '../plan/desired.ts';
+import { isAlone, residueIn } from '../plan/gone.ts';
+import { type HostStep, SEEN_AS_NEWER_SECONDS, targetOfStep } from '../plan/host-plan.ts';
+import { shownPath } from '../plan/obstacles.ts';
+import { absentPhases, type Phase, presentPhases } from '../plan/resources.ts';
+import { undoOf } from '../plan/undo.ts';
+import { agentReady } from './agent-ready.ts';
+import type { ApplyContext } from './context.ts';
+import type { HostWish } from './host-wish.ts';
+import type { LockFence } from './lock-fence.ts';
+import { type LookedHost, lookAtHost, planAgain, rememberDigest } from './look.ts';
+import { notAsWanted } from './not-as-wanted.ts';
+import { scriptFailure } from './script-failure.ts';
+import { applySteps, isScripted } from './step-script.ts';
+
+/** How often to plan again after a broken connection. */
+const TRIES = 3;
+
+/** Names of the operation's steps on one host. */
+export function hostStepsOf(intent: HostWish['intent'], place: 'home' | 'system'): string[] {
+  if (intent === 'gone') return ['Connect', ...absentPhases, 'Verify'];
+  const phases = presentPhases.filter((phase) => place === 'system' || phase !== 'System user');
+  return ['Connect', 'Check host', ...phases, 'Verify'];
+}
+
+export function stepName(host: { hostId: string; name: string }, step: string): StepName {
+  return { hostId: host.hostId, host: host.name, step };
+}
+
+/** The operation that this belongs to. */
+export interface ApplyRun {
+  readonly run: OperationRun;
+  readonly log: CommandLog;
+  readonly fence: (place: HostPlace) => LockFence;
+  /** The operation has changed something before. */
+  readonly isMidway?: boolean;
+}
+
+export class HostApply {
+  readonly #parts: ApplyContext;
+  readonly #run: OperationRun;
+  readonly #at: ApplyRun;
+  #wish: HostWish;
+  #looked: LookedHost | null = null;
+  /** The host before the first change. */
+  #before: LookedHost | null = null;
+  #changed = 0;
+
+  constructor(parts: ApplyContext, wish: HostWish, at: ApplyRun) {
+    this.#parts = parts;
+    this.#wish = wish;
+    this.#run = at.run;
+    this.#at = at;
+  }
+
+  get wish(): HostWish {
+    return this.#wish;
+  }
+
+  /** The last look with its plan. Throws Error before the first look. */
+  get looked(): LookedHost {
+    if (this.#looked === null) throw new Error('the host was not looked at yet');
+    return this.#looked;
+  }
+
+  /** True if the node is not running but should be. */
+  get mustStart(): boolean {
+    return this.looked.steps.some((step) => step.resource.kind === 'service' && step.change === 'start');
+  }
+
+  /** True if the node is running with files that will change. */
+  get mustRestart(): boolean {
+    return this.looked.steps.some((step) => step.resource.kind === 'service' && step.change === 'restart');
+  }
+
+  /** Connects and plans without changing anything. Throws FailureError, also for obstacles. */
+  async check(): Promise<void> {
+    const { host } = this.#wish;
+    await this.#step('Connect', async () => {
+      await this.#parts.port.connect({ hostId: host.hostId, asRoot: false }, this.#run.signal);
+      if (this.#wish.intent === 'gone') await this.#look();
+      return { state: 'succeeded', detail: `${host.user}@${host.address}` };
+    });
+    if (this.#wish.intent === 'gone') return;
+    await this.#step('Check host', async () => {
+      const { gathered, steps } = await this.#look();
+      const changes = steps.length === 0 ? 'nothing to do' : counted(steps.length, 'change');
+      return { state: 'succeeded', detail: `${gathered.facts.os}, ${gathered.facts.architecture}; ${changes}` };
+    });
+  }
+
+  async #look(): Promise<LookedHost> {
+    const gathered = this.#looked?.gathered;
+    this.#looked = await lookAtHost(this.#parts, this.#wish, { gathered, signal: this.#run.signal });
+    const { obstacle } = this.#looked;
+    if (obstacle === null) return this.#looked;
+    const isMidway = this.#at.isMidway || this.#before !== null || this.#changed > 0;
+    throw new FailureError(isMidway ? obstacle : beforeChanges(obstacle));
+  }
+
+  /** Plans again with keys that were created meanwhile. */
+  async useKeys(keys: NodeKeyFiles): Promise<void> {
+    this.#wish = { ...this.#wish, keys };
+    this.#looked = await planAgain(this.#parts, this.#wish, this.looked);
+  }
+
+  /** The next look plans for this wish. */
+  aimAt(wish: HostWish): void {
+    this.#wish = wish;
+  }
+
+  /** With new facts, because the node's ports may have become free. */
+  async lookAgain(): Promise<void> {
+    const gathered = await this.#parts.port.gather(this.#wish.host.hostId, this.#run.signal, { again: true });
+    this.#looked = { ...this.looked, gathered };
+    await this.#look();
+  }
+
+  /** Executes the steps up to the last upload, but changes no file that the node uses. Throws FailureError. */
+  async upload(): Promise<void> {
+    await this.#step('Upload', async (report) => {
+      const steps = this.looked.steps.filter(({ resource }) => ['user', 'folder', 'shipped'].includes(resource.kind));
+      await this.#carryOut(steps, report);
+      return { state: steps.length > 0 ? 'succeeded' : 'unchanged', detail: 'the programs and data are there' };
+    });
+  }
+
+  /** Starts the node with the files that it has. Needs no look. Throws FailureError. */
+  async startAsItIs(): Promise<void> {
+    await this.#startingStep('Start node', async () => {
+      await this.wakeAgent();
+      return { state: 'succeeded', detail: `${this.#wish.member.name} is ${sayService(await this.#ask('start'))}` };
+    });
+  }
+
+  /** From now on, does not start the node. */
+  async leaveStopped(): Promise<void> {
+    this.#wish = { ...this.#wish, staysStopped: true };
+    this.#looked = await planAgain(this.#parts, this.#wish, this.looked);
+  }
+
+  /** Executes all steps except the start. Throws FailureError. Completed steps are kept. */
+  async put(): Promise<void> {
+    this.#before = this.looked;
+    // If this run is interrupted, the next one must see that the node still has to be restarted.
+    const { ageSeconds = Number.POSITIVE_INFINITY } = this.looked.observed.services.get(this.#wish.member.nodeId) ?? {};
+    const waitMs = (SEEN_AS_NEWER_SECONDS - Math.max(0, ageSeconds)) * 1000;
+    if (this.mustRestart && waitMs > 0) await sleep(waitMs, undefined, { signal: this.#run.signal });
+    for (const phase of presentPhases) if (this.#hasPhase(phase)) await this.#phase(phase);
+  }
+
+  #hasPhase(phase: Phase): boolean {
+    return phase !== 'Start node' && (phase !== 'System user' || this.#wish.cluster.place === 'system');
+  }
+
+  /** Removes the node from the host. `beforePhase` is told of each phase first. Throws FailureError. */
+  async remove(beforePhase?: (phase: (typeof absentPhases)[number]) => void): Promise<void> {
+    for (const phase of absentPhases) {
+      beforePhase?.(phase);
+      if (phase === 'Remove programs') {
+        // Another cluster may have started to use the same files.
+        const { gone, observed } = await this.#look();
+        // The agent runs from files that are removed here.
+        if (isAlone(gone, observed)) await this.#parts.agents.detach(this.#wish.host.hostId);
+      }
+      await this.#phase(phase);
+    }
+  }
+
+  async #phase(phase: Phase): Promise<void> {
+    await this.#step(phase, async (report) => {
+      const all = this.looked.desired.filter((resource) => resource.phase === phase);
+      const before = this.#changed;
+      await this.#resuming(phase, (steps) => this.#carryOut(steps, report));
+      const changed = this.#changed - before;
+      return { state: changed > 0 ? 'succeeded' : 'unchanged', detail: this.#sayPhase(phase, changed, all.length) };
+    });
+  }
+
+  #sayPhase(phase: Phase, changed: number, all: number): string {
+    const { desired, gathered } = this.looked;
+    const shipped = desired.find((resource) => resource.phase === phase && resource.kind === 'shipped');
+    if (shipped?.kind === 'shipped')
+      return `${shownPath(shipped.path, gathered.facts.home)}, ${formatBytes(shipped.bytes)}`;
+    return changed === 0 ? 'nothing to do' : `${changed} changed, ${all} checked`;
+  }
+
+  /** Executes the steps of a phase. If the connection breaks, looks again and continues with the remaining steps. */
+  async #resuming(phase: Phase, work: (steps: readonly HostStep[]) => Promise<void>): Promise<void> {
+    for (let tried = 1; ; tried++) {
+      try {
+        await work(this.looked.steps.filter((step) => step.resource.phase === phase));
+        return;
+      } catch (error) {
+        if (tried === TRIES || !isConnectionBroken(error) || this.#run.signal.aborted) throw error;
+        await this.#look();
+      }
+    }
+  }
+
+  async #carryOut(steps: readonly HostStep[], report: StepReport): Promise<void> {
+    for (let at = 0; at < steps.length; ) {
+      const step = steps[at];
+      if (step === undefined) return;
+      if (step.resource.kind === 'shipped') {
+        await this.#ship(step, report);
+        at++;
+        continue;
+      }
+      const length = steps.slice(at).findIndex((one) => !isScripted(one));
+      const batch = steps.slice(at, length === -1 ? undefined : at + length);
+      await this.#script(batch);
+      at += batch.length;
+    }
+  }
+
+  #call(what: string): HostCall & { signal: AbortSignal } {
+    const { cluster, host } = this.#wish;
+    return { login: loginFor(cluster, host), signal: this.#run.signal, log: this.#at.log, what };
+  }
+
+  async #script(steps: readonly HostStep[]): Promise<void> {
+    const { place, gathered } = this.looked;
+    const { runDir } = place.node(this.#wish.member.nodeId);
+    const at = { place: place.name, runDir, fence: this.#at.fence(place) };
+    const what = steps.map((step) => `${step.change} ${shownPath(targetOfStep(step), gathered.facts.home)}`).join('; ');
+    try {
+      await this.#parts.port.run(applySteps, { ...at, steps }, this.#call(what));
+      this.#changed += steps.length;
+    } catch (error) {
+      throw scriptFailure(error, { host: this.#wish.host.name, what: steps.map(targetOfStep).slice(0, 5).join(', ') });
+    }
+  }
+
+  async #ship({ resource }: HostStep, report: StepReport): Promise<void> {
+    if (resource.kind !== 'shipped') return;
+    const { identity } = await this.#parts.shipping.ship(this.#parts.port, resource, {
+      ...this.#call(`upload ${resource.source} to ${resource.path}`),
+      host: this.#wish.host.name,
+      architecture: this.looked.gathered.facts.architecture,
+      seedPath: resource.source === 'seed' ? this.#parts.seeds.fileFor(this.#wish) : null,
+      consoleId: consoleIdOf(this.#parts.store),
+      onProgress: transferReport(report),
+    });
+    const { path, digest } = resource;
+    if (identity) rememberDigest(this.#parts.store, this.#wish.host.hostId, { path, identity, digest });
+    this.#changed++;
+  }
+
+  /** Starts the agent, if its programs were missing before. */
+  async wakeAgent(): Promise<void> {
+    const { cluster, host } = this.#wish;
+    if (this.#parts.agents.stateOf(host.hostId)?.kind === 'ready') return;
+    this.#parts.agents.attach(agentTarget(host, cluster));
+    await agentReady(this.#parts.agents, host, this.#run.signal);
+  }
+
+  /** Starts or restarts the node as planned. Call `put` before. Throws FailureError. */
+  async start(): Promise<void> {
+    await this.#startingStep('Start node', async () => {
+      const { cluster, member, host, staysStopped } = this.#wish;
+      if (staysStopped) return { state: 'skipped', detail: `${member.name} was stopped, and stays so` };
+      const step = this.looked.steps.find((one) => one.resource.kind === 'service');
+      this.#parts.agents.attach(agentTarget(host, cluster));
+      if (!step) return { state: 'unchanged', detail: `${member.name} runs` };
+      await agentReady(this.#parts.agents, host, this.#run.signal);
+      const call = step.change === 'restart' ? 'restart' : 'start';
+      const service = await this.#ask(call);
+      this.#changed++;
+      return { state: 'succeeded', detail: `${member.name} is ${sayService(service)}` };
+    });
+  }
+
+  /** Throws FailureError, AgentError. */
+  async #ask(call: 'start' | 'restart'): Promise<ServiceState> {
+    const { cluster, member, host } = this.#wish;
+    const at = { clusterId: cluster.clusterId, nodeId: member.nodeId, hostId: host.hostId };
+    const service = await this.#at.log.record(host.name, `agent: ${call} ${member.nodeId}`, () =>
+      askService(this.#parts.nodes, { ...at, call, wanted: 'running' }, this.#run.signal),
+    );
+    if (service?.state === 'running') return service;
+    throw this.#failure({
+      kind: 'nodeNotRunning',
+      message: `${member.name} does not run: ${service === null ? 'its host is not reporting' : (service.reason ?? service.state)}.`,
+      ...asNextStep(seeLog({ cluster: cluster.name, node: member.name }, ', then run this again')),
+    });
+  }
+
+  /**
+   * Restores the previous version links and configuration, and returns how to restart the node with them. null: nothing
+   * was replaced. Throws FailureError.
+   */
+  async goBack(): Promise<(() => Promise<void>) | null> {
+    const undo = this.#before === null ? [] : undoOf(this.#before.steps, this.#before.observed);
+    if (undo.length === 0) return null;
+    await this.#step('Roll back', async () => {
+      await this.#script(undo);
+      return { state: 'succeeded', detail: `${undo.map(targetOfStep).join(', ')} as before` };
+    });
+    return () => this.restart();
+  }
+
+  /** Restarts the node even if its files have not changed. Throws FailureError. */
+  async restart(): Promise<void> {
+    await this.#startingStep('Restart node', async () => {
+      const { cluster, member, host } = this.#wish;
+      this.#parts.agents.attach(agentTarget(host, cluster));
+      await agentReady(this.#parts.agents, host, this.#run.signal);
+      return { state: 'succeeded', detail: `${member.name} is ${sayService(await this.#ask('restart'))}` };
+    });
+  }
+
+  /**
+   * Looks again. Anything that is not as wanted is a failure, even if all steps succeeded. Throws FailureError
+   * `notAsWanted`, `residue`.
+   */
+  async verify(): Promise<void> {
+    await this.#step('Verify', async () => {
+      if (this.#changed === 0 && this.looked.steps.length === 0)
+        return { state: 'unchanged', detail: 'all is as it should be' };
+      const { steps, gathered, observed, gone } = await this.#look();
+      const left = this.#wish.intent === 'gone' ? residueIn({ ...gone, observed }, observed) : steps.map(targetOfStep);
+      if (left.length === 0 && steps.length === 0)
+        return {
+          state: 'succeeded',
+          detail: this.#wish.intent === 'gone' ? 'nothing is left' : 'all is as it should be',
+        };
+      const shown = [...new Set([...left, ...steps.map(targetOfStep)])].map((path) =>
+        shownPath(path, gathered.facts.home),
+      );
+      throw this.#failure(notAsWanted(this.#wish.intent, shown));
+    });
+  }
+
+  /** Remains of this node on the host, as text. null: the host cannot be examined. */
+  async left(): Promise<string[] | null> {
+    try {
+      const { gone, observed, gathered } = await lookAtHost(this.#parts, this.#wish, { signal: this.#run.signal });
+      return residueIn(gone, observed).map((path) => shownPath(path, gathered.facts.home));
+    } catch {
+      return null;
+    }
+  }
+
+  #step(step: string, action: (report: StepReport) => Promise<StepResult>): Promise<StepResult> {
+    return this.#run.step(stepName(this.#wish.host, step), action);
+  }
+
+  #startingStep(step: string, action: () => Promise<StepResult>): Promise<StepResult> {
+    return this.#run.step({ ...stepName(this.#wish.host, step), verb: 'start' }, action);
+  }
+
+  #failure(facts: FailureFacts): FailureError {
+    return new FailureError({ ...facts, host: this.#wish.host.name });
+  }
+}

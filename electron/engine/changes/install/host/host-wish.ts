@@ -1,0 +1,26 @@
+import type { MemberAddress } from '../../../../../cluster-node/contract/node-config.ts';
+import type { StoredCluster, StoredHost, StoredMember } from '../../../state/store/records.ts';
+import type { NodeKeyFiles, SeedFile } from '../plan/desired.ts';
+
+/** The wanted state of a host for one node. */
+export interface HostWish {
+  readonly intent: 'present' | 'gone';
+  readonly host: StoredHost;
+  readonly cluster: StoredCluster;
+  readonly member: StoredMember;
+  readonly members: readonly StoredMember[];
+  /** Members whose address differs from the one in the cluster's log, with their present address. */
+  readonly moved: readonly MemberAddress[];
+  /** null: created when the plan is applied. */
+  readonly keys: NodeKeyFiles | null;
+  /** Text of the file of duties, with their secrets. Missing: the cluster has none. */
+  readonly duties?: string | undefined;
+  /** null: the node starts without data. */
+  readonly seed: SeedFile | null;
+  /** The node was stopped on purpose. Its files are updated, but it is not started. */
+  readonly staysStopped?: boolean;
+  /** The node is being added to a running cluster. */
+  readonly isNewcomer?: boolean;
+  /** What another node, which is removed first, still takes up: its ports, and space on the disk for the data. */
+  readonly freed?: { readonly ports: readonly number[]; readonly bytes: number };
+}

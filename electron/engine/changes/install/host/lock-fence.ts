@@ -1,0 +1,23 @@
+/** Keeps a script from changing a host after its operation has lost the lock there. */
+import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
+
+/** Exit code if the operation no longer holds the host's lock. */
+export const LOCK_LOST = 77;
+
+export interface LockFence {
+  /** The file of the lock. */
+  readonly path: string;
+  readonly token: string;
+  /** The script may continue without any lock, because removing a node from its host deletes the lock first. */
+  readonly mayVanish: boolean;
+}
+
+/** Shell lines that end a script if the operation does not hold the lock. Empty without a fence. */
+export function fenceLines(fence: LockFence | null | undefined): string {
+  if (!fence) return '';
+  const lock = shellQuote(fence.path);
+  const isThere = fence.mayVanish ? `[ -f ${lock} ] && ` : '';
+  return `if ${isThere}! grep -q ${shellQuote(`^  "token": "${fence.token}",$`)} ${lock} 2>/dev/null; then
+  echo 'this operation does not hold the lock of this host any more' >&2; exit ${LOCK_LOST}
+fi`;
+}

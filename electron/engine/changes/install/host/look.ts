@@ -1,0 +1,186 @@
+/**
+ * Examines one host: what is there, what should be there, the steps in between, and what prevents them. Changes
+ * nothing.
+ */
+import { createHash } from 'node:crypto';
+import * as z from 'zod';
+import { type HostPlace, hostPlace, KNOWN_DISKS_FILE } from '../../../../../cluster-node/contract/host-layout.ts';
+import { loginFor } from '../../../hosts/port/host-port.ts';
+import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
+import type { FailureFacts } from '../../../state/failures/failure.ts';
+import { dataFoldersOf, loggedOf, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
+import type { FleetStore } from '../../../state/store/store.ts';
+import type { Finding } from '../plan/check-item.ts';
+import { type DesiredInput, dataDirOf, desiredOfHost } from '../plan/desired.ts';
+import { type Holding, membersMetIn } from '../plan/emptied-hosts.ts';
+import { type GoneInput, goneFromHost } from '../plan/gone.ts';
+import { type HostStep, planHost } from '../plan/host-plan.ts';
+import type { ObservedHost } from '../plan/observed-host.ts';
+import { obstacleIn } from '../plan/obstacles.ts';
+import type { Resource } from '../plan/resources.ts';
+import { keptFolders } from './capture.ts';
+import type { ClusterContext } from './context.ts';
+import type { HostWish } from './host-wish.ts';
+import { findingsFor, questionsFor } from './node-fitness.ts';
+import { type KnownDigest, observeHost } from './observe-script.ts';
+
+export interface LookedHost {
+  readonly place: HostPlace;
+  readonly gathered: GatheredFacts;
+  readonly observed: ObservedHost;
+  readonly desired: readonly Resource[];
+  readonly steps: readonly HostStep[];
+  readonly findings: readonly Finding[];
+  readonly obstacle: (FailureFacts & { host: string }) | null;
+  readonly gone: GoneInput;
+  readonly holds: Holding;
+}
+
+const DIGESTS = 'digests';
+const digestsSchema = z.array(z.object({ path: z.string(), identity: z.string(), digest: z.string() }));
+
+/** `gathered`: recent facts. Throws SshError, FailureError. */
+export async function lookAtHost(
+  parts: ClusterContext,
+  wish: HostWish,
+  options: { gathered?: GatheredFacts | undefined; signal?: AbortSignal | undefined } = {},
+): Promise<LookedHost> {
+  const { hostId } = wish.host;
+  const gathered = options.gathered ?? (await parts.port.gather(hostId, options.signal, { again: true }));
+  const place = placeOf(wish.cluster, gathered.facts.home);
+  const shipped = await parts.shipping.describe(gathered.facts.architecture, wish.host.name);
+  const input = { ...inputOf(wish, gathered), place, shipped };
+  const gone: GoneInput = {
+    place,
+    nodeId: wish.member.nodeId,
+    clusterId: wish.cluster.clusterId,
+    dataFolders: dataFoldersOf(wish.member),
+    isClusterStaying: othersOnHost(parts.store, wish.member).some((one) => one.clusterId === wish.member.clusterId),
+    keepVersions: versionsOfOthers(parts.store, wish.member),
+    kept: keptFolders(parts.store, hostId),
+    observed: null,
+  };
+  const isGone = wish.intent === 'gone';
+  const asked = isGone ? goneFromHost(gone) : desiredOfHost(input);
+  const known = parts.store.getDocument(DIGESTS, hostId, digestsSchema) ?? [];
+  const request = {
+    host: wish.host.name,
+    login: gathered.facts.user,
+    place,
+    nodeId: wish.member.nodeId,
+    resources: asked,
+    dataDir: dataDirOf(input),
+    checked: [gathered.facts.home, ...dataFoldersOf(wish.member)],
+    known,
+    ...(!isGone && questionsFor(wish)),
+  };
+  const login = loginFor(wish.cluster, wish.host);
+  const observation = await parts.port.read(observeHost, request, { login, signal: options.signal });
+  const { observed } = observation;
+  // When a node is removed, no digests are read, so the known ones must be kept.
+  if (!isGone) rememberDigests(parts.store, hostId, { observed, known });
+  const desired = isGone ? goneFromHost({ ...gone, observed }) : desiredGiven(parts.store, input, observed);
+  const steps = planHost(desired, observed);
+  const at = { place, home: gathered.facts.home, clusterId: wish.cluster.clusterId, nodeId: wish.member.nodeId };
+  const seen = { ...observation, place, gathered, steps, dataDir: dataDirOf(input) };
+  const findings = isGone ? [] : findingsFor(parts.store, wish, seen);
+  const problem = obstacleIn({ ...at, dataDir: seen.dataDir, desired, observed }) ?? firstRefusal(findings);
+  return {
+    place,
+    gathered,
+    observed,
+    desired,
+    steps,
+    findings,
+    obstacle: problem && { ...problem, host: wish.host.name },
+    gone: { ...gone, observed },
+    holds: {
+      config: observed.contents.has(place.node(at.nodeId).config),
+      data: observed.filled.has(seen.dataDir),
+      seed: desired.some(isSeed) && !steps.some(({ resource }) => isSeed(resource)),
+      met: membersMetIn(observed.contents.get(`${seen.dataDir}/${KNOWN_DISKS_FILE}`)),
+    },
+  };
+}
+
+function isSeed(resource: Resource): boolean {
+  return resource.kind === 'shipped' && resource.source === 'seed';
+}
+
+function firstRefusal(findings: readonly Finding[]): FailureFacts | null {
+  for (const { refusal, found, nextStep, remedies } of findings)
+    if (refusal !== undefined)
+      return {
+        kind: refusal,
+        message: `${found}.`,
+        nextStep: `${nextStep} Then run this again.`,
+        remedies,
+      };
+  return null;
+}
+
+function othersOnHost(store: FleetStore, member: StoredMember): StoredMember[] {
+  return store.listMembersOnHost(member.hostId).filter((one) => one.nodeId !== member.nodeId);
+}
+
+/** Versions that other nodes on this host use or will use. */
+function versionsOfOthers(store: FleetStore, member: StoredMember): string[] {
+  return othersOnHost(store, member).flatMap((one) => {
+    const cluster = store.getCluster(one.clusterId);
+    return cluster ? [cluster.runtimeVersion, cluster.releaseVersion] : [];
+  });
+}
+
+/** Plans again for a different wanted state, without examining the host again. */
+export async function planAgain(parts: ClusterContext, wish: HostWish, looked: LookedHost): Promise<LookedHost> {
+  const { place, observed, gathered } = looked;
+  const shipped = await parts.shipping.describe(gathered.facts.architecture, wish.host.name);
+  const input = { ...inputOf(wish, gathered), place, shipped };
+  const desired = desiredGiven(parts.store, input, observed);
+  return { ...looked, desired, steps: planHost(desired, observed) };
+}
+
+/** The wanted state, which keeps a configuration file that is as good as the one that would replace it. */
+function desiredGiven(store: FleetStore, input: DesiredInput, observed: ObservedHost): Resource[] {
+  const config = observed.contents.get(input.place.node(input.member.nodeId).config);
+  const nodeIds = store.listMembers(input.cluster.clusterId).map(({ nodeId }) => nodeId);
+  return desiredOfHost({ ...input, onHost: config === undefined ? undefined : { config, nodeIds } });
+}
+
+function inputOf(wish: HostWish, { life: { lingering }, facts: { user } }: GatheredFacts) {
+  const { cluster, member, members } = wish;
+  const { dataFolder, joined } = member;
+  const founders = cluster.founders.length > 0 ? cluster.founders : members.map(loggedOf);
+  const userUnit = lingering !== 'off';
+  const linger = userUnit && lingering !== 'on' ? { user, bySudo: lingering === 'bySudo' } : undefined;
+  return { ...wish, members: founders, dataFolder, joined, userUnit, linger, digest: sha256 };
+}
+
+export function placeOf(cluster: Pick<StoredCluster, 'place'>, home: string): HostPlace {
+  return cluster.place === 'system' ? hostPlace('system') : hostPlace('home', home);
+}
+
+export function sha256(text: string): string {
+  return createHash('sha256').update(text).digest('hex');
+}
+
+/**
+ * Stores the digests of large files, so that 120 MB need not be read each time. The host reports whether it is still
+ * the same file.
+ */
+function rememberDigests(
+  store: FleetStore,
+  hostId: string,
+  { observed, known }: { observed: ObservedHost; known: readonly KnownDigest[] },
+): void {
+  const seen = [...observed.identities].map(([path, identity]) => {
+    return { path, identity, digest: observed.digests.get(path) ?? '' };
+  });
+  if (JSON.stringify(seen) !== JSON.stringify(known)) store.putDocument(DIGESTS, hostId, seen);
+}
+
+/** For a file whose digest the host has just computed, so that the next look does not read it again. */
+export function rememberDigest(store: FleetStore, hostId: string, file: KnownDigest): void {
+  const others = (store.getDocument(DIGESTS, hostId, digestsSchema) ?? []).filter(({ path }) => path !== file.path);
+  store.putDocument(DIGESTS, hostId, [...others, file]);
+}

@@ -1,0 +1,167 @@
+/** Works out what a node still needs of its host after a look at it, and has that judged. */
+import { isDeepStrictEqual } from 'node:util';
+import type { HostPlace } from '../../../../../cluster-node/contract/host-layout.ts';
+import { listenAddressesOf } from '../../../../../cluster-node/contract/node-addresses.ts';
+import { nodeAddressesOf } from '../../../../contract/host-network.ts';
+import type { Disk } from '../../../hosts/registry/disk.ts';
+import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
+import { isLocalOnly } from '../../../hosts/registry/own-address.ts';
+import { type Advice, advice } from '../../../state/failures/pure/advice.ts';
+import { sharesPort } from '../../../state/store/records.ts';
+import type { FleetStore } from '../../../state/store/store.ts';
+import { addressFindings, peerNameFinding } from '../plan/address-fitness.ts';
+import { type Finding, fail, refusing } from '../plan/check-item.ts';
+import { diskFindings, type Folder } from '../plan/disk-fitness.ts';
+import { judgeFitness, NEEDED_FOR_DATA_BYTES, NEEDED_FREE_BYTES } from '../plan/fitness.ts';
+import type { HostStep } from '../plan/host-plan.ts';
+import { lifetimeFinding } from '../plan/lifetime-fitness.ts';
+import { metricsPortProblem } from '../plan/metrics-port.ts';
+import { closedFolderFinding } from './closed-folder.ts';
+import type { HostWish } from './host-wish.ts';
+import type { Observation, ObserveRequest } from './observe-script.ts';
+import { memberPortsAt } from './planned-host.ts';
+
+const SYSTEM_PROGRAMS = '/opt/synod';
+const SYSTEM_STATE = '/var/lib/synod';
+/** If the data already exists, only small files are written. */
+const NEEDED_FOR_FILES_BYTES = 2 ** 20;
+
+interface Seen extends Observation {
+  readonly place: HostPlace;
+  readonly gathered: GatheredFacts;
+  readonly steps: readonly HostStep[];
+  readonly dataDir: string;
+}
+
+/** What a look has to ask beside the node's files. */
+export function questionsFor({
+  cluster,
+  member,
+  members,
+}: HostWish): Pick<ObserveRequest, 'disks' | 'peers' | 'mustEnter'> {
+  const isSystem = cluster.place === 'system';
+  const { dataFolder } = member;
+  return {
+    disks: {
+      ...(isSystem && { programs: [SYSTEM_PROGRAMS, '/opt', '/'], state: [SYSTEM_STATE, '/var/lib'] }),
+      ...(dataFolder !== null && { data: [dataFolder] }),
+    },
+    peers: members.map(({ address }) => address).filter((address) => address !== member.address),
+    ...(isSystem && dataFolder !== null && { mustEnter: dataFolder }),
+  };
+}
+
+export function findingsFor(store: FleetStore, wish: HostWish, seen: Seen): Finding[] {
+  const { place, gathered, observed } = seen;
+  const { cluster, member, members, freed } = wish;
+  const isRunning = observed.services.get(member.nodeId)?.hasProcess === true;
+  const listeners = gathered.listeners.filter(({ port }) => !freed?.ports.includes(port));
+  const { state, ...folders } = foldersOf(wish, seen);
+  const findings = judgeFitness({
+    place: place.name,
+    gathered: { ...gathered, listeners },
+    ...folders,
+    listen: listenAddressesOf(member),
+    ports: isRunning ? [] : [member.peerPort, member.clientPort],
+    memberPorts: [],
+    otherPorts: otherPorts(wish, observed.filled.has(seen.dataDir)),
+  });
+  const metrics = metricsPortProblem({
+    ...wish,
+    listeners,
+    memberPorts: memberPortsAt(store, member.address),
+    sharesNetwork: cluster.origin === 'lab' && members.length > 1,
+    runningConfig: isRunning ? (observed.contents.get(place.node(member.nodeId).config) ?? '') : null,
+  });
+  const closed = isRunning || member.dataFolder === null ? null : closedFolderFinding(seen.closed, member.dataFolder);
+  return [
+    ...[replacedFinding(store, wish), closed].filter((one) => one !== null),
+    ...findings,
+    ...(state === null ? [] : diskFindings(state).filter(({ refusal }) => refusal !== undefined)),
+    ...[metrics].filter((one) => one !== null),
+    ...surroundings(wish, seen, store.getCluster(cluster.clusterId) === null),
+  ];
+}
+
+/** An interrupted replacement on one host leaves two members with the same ports. Only that change can take the old one out. */
+function replacedFinding(store: FleetStore, { cluster, member, host, isNewcomer, members }: HostWish): Finding | null {
+  const old = store.listMembers(cluster.clusterId).find((one) => sharesPort(one, member));
+  if (old === undefined || old.nodeId === member.nodeId || isNewcomer) return null;
+  if (!members.some(({ nodeId }) => nodeId === old.nodeId)) return null;
+  const nextStep = 'Replace it again to continue, or abandon that. Without a quorum, recover the cluster.';
+  const folder = member.dataFolder ?? undefined;
+  return {
+    ...refusing('portInUse', fail('ports', `${member.name} is to replace ${old.name}, and has its ports`, nextStep)),
+    remedies: [
+      { kind: 'replaceNode', cluster: cluster.name, node: old.name, host: host.name, folder },
+      { kind: 'abandonChange', cluster: cluster.name },
+    ],
+  };
+}
+
+/** Only a new cluster is refused for these. One that exists must remain repairable, so its plan only warns. */
+function surroundings({ host, member }: HostWish, seen: Seen, isNew: boolean): Finding[] {
+  const { place, gathered } = seen;
+  // The facts are about the host's addresses.
+  const isAsked = isDeepStrictEqual(nodeAddressesOf(host), nodeAddressesOf(member));
+  // Where the node's own name means loopback on purpose, all hosts are one machine.
+  const isOneMachine = gathered.ownAddress.state === 'usable' && isLocalOnly(gathered.ownAddress.resolved ?? '');
+  const badNames = seen.badNames.filter(({ resolved }) => resolved === null || !isOneMachine);
+  const findings = [
+    ...(isAsked ? addressFindings(member, gathered) : []),
+    ...badNames.map(peerNameFinding),
+    ...(place.name === 'home' ? [lifetimeFinding(gathered, host.origin)] : []),
+  ];
+  return isNew ? findings : findings.map(({ refusal: _refusal, ...item }) => item);
+}
+
+interface Folders {
+  readonly programs: Folder;
+  readonly data: (Folder & { readonly exists: boolean }) | null;
+  /** Where a backup is put before the node reads it, if that is neither of the two. */
+  readonly state: Folder | null;
+}
+
+function foldersOf({ member: { dataFolder }, freed }: HostWish, seen: Seen): Folders {
+  const { place, gathered, observed, steps } = seen;
+  const { programs: ofPrograms = null, data: chosen = null, state = null } = seen.disks;
+  const uploads = steps.flatMap(({ resource }) => (resource.kind === 'shipped' ? [resource] : []));
+  // The node stores a copy of the seed as its first snapshot.
+  const seedBytes = uploads.find(({ source }) => source === 'seed')?.bytes ?? 0;
+  const forData = (observed.filled.size > 0 ? NEEDED_FOR_FILES_BYTES : NEEDED_FOR_DATA_BYTES) + seedBytes;
+  const folder = (path: string, disk: Disk | null, bytes: number): Folder => ({
+    path,
+    disk,
+    neededBytes: steps.length === 0 ? 0 : bytes,
+  });
+  const withFreed = (disk: Disk | null) => disk && { ...disk, freeBytes: disk.freeBytes + (freed?.bytes ?? 0) };
+  const [path, disk] = place.name === 'home' ? [gathered.facts.home, gathered.homeDisk] : [SYSTEM_PROGRAMS, ofPrograms];
+  const data =
+    dataFolder === null ? null : { ...folder(dataFolder, withFreed(chosen), forData), exists: chosen !== null };
+  if (state === null || state.mountPoint === disk?.mountPoint) {
+    const bytes = (uploads.length > 0 ? NEEDED_FREE_BYTES : forData) + 2 * seedBytes;
+    return { programs: folder(path, data === null ? withFreed(disk) : disk, bytes), data, state: null };
+  }
+  const hasPrograms = uploads.some(({ source }) => source !== 'seed');
+  const programs = folder(path, disk, hasPrograms ? NEEDED_FREE_BYTES : NEEDED_FOR_FILES_BYTES);
+  if (data !== null) return { programs, data, state: folder(SYSTEM_STATE, state, NEEDED_FOR_FILES_BYTES + seedBytes) };
+  return {
+    programs,
+    data: { ...folder(SYSTEM_STATE, withFreed(state), forData + seedBytes), exists: true },
+    state: null,
+  };
+}
+
+/** `hasData`: the node has run there before. Replacing it keeps the cluster's data. */
+function otherPorts({ cluster, member, host, isNewcomer }: HostWish, hasData: boolean): Advice {
+  const replace = 'replace the node with one on other ports';
+  if (hasData)
+    return advice(replace, {
+      kind: 'replaceWithOtherPorts',
+      cluster: cluster.name,
+      node: member.name,
+      host: host.name,
+    });
+  if (isNewcomer) return 'give the new node other ports';
+  return `${replace}. A cluster that has never run can be created again with other ports`;
+}

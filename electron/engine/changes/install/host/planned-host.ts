@@ -1,0 +1,50 @@
+/** A host with its last facts, and the ports that a node would get there. */
+import { nodeAddressesOf } from '../../../../contract/host-network.ts';
+import type { Hosts } from '../../../hosts/registry/hosts.ts';
+import { portsOf, type StoredHost } from '../../../state/store/records.ts';
+import type { FleetStore } from '../../../state/store/store.ts';
+import { DEFAULT_CLIENT_PORT, DEFAULT_PEER_PORT, type PlannedHost } from '../plan/cluster-plan.ts';
+import { freeLabPorts } from './free-ports.ts';
+
+/** null: choose the ports here. */
+export interface WantedPorts {
+  readonly peerPort: number | null;
+  readonly clientPort: number | null;
+}
+
+/** Does not contact the host. */
+export async function plannedHost(
+  parts: { hosts: Hosts; store: FleetStore },
+  hostId: string,
+  ports: WantedPorts,
+): Promise<PlannedHost> {
+  const host = parts.hosts.get(hostId);
+  const memberPorts = memberPortsAt(parts.store, nodeAddressesOf(host).address);
+  const free = await portsFor(host, new Set(memberPorts.map((one) => one.port)));
+  return {
+    view: parts.hosts.view(hostId),
+    place: host.place,
+    gathered: parts.hosts.gathered(hostId),
+    memberPorts,
+    peerPort: ports.peerPort ?? free.peerPort,
+    clientPort: ports.clientPort ?? free.clientPort,
+  };
+}
+
+async function portsFor(
+  host: StoredHost,
+  taken: ReadonlySet<number>,
+): Promise<{ peerPort: number; clientPort: number }> {
+  const usual = { peerPort: DEFAULT_PEER_PORT, clientPort: DEFAULT_CLIENT_PORT };
+  return host.origin === 'lab' ? freeLabPorts(host.address, taken).catch(() => usual) : usual;
+}
+
+/** Ports of all clusters' members at this address. */
+export function memberPortsAt(store: FleetStore, address: string): { port: number; cluster: string }[] {
+  return store.listClusters().flatMap((cluster) =>
+    store
+      .listMembers(cluster.clusterId)
+      .filter((member) => member.address === address)
+      .flatMap((member) => portsOf(member, cluster).map((port) => ({ port, cluster: cluster.name }))),
+  );
+}

@@ -1,0 +1,144 @@
+/**
+ * Finds the Node runtime for a host's architecture. Hosts may have no internet access, so it comes from this computer:
+ * it is part of this installation, was downloaded before, or is downloaded now. It must have the pinned digest.
+ */
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, readdir, rename, rm, stat } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import { sha256OfFile } from '../../../hosts/ssh/upload.ts';
+import type { RuntimePackage } from '../../../state/computer/host-runtime.ts';
+import type { EngineResources } from '../../../state/computer/resources.ts';
+import { FailureError } from '../../../state/failures/failure.ts';
+import { runtimeArchitectures } from '../plan/platform.ts';
+
+type Resources = Pick<EngineResources, 'runtimes' | 'runtimePackages' | 'runtimeCacheDir'>;
+
+export interface FileFacts {
+  readonly digest: string;
+  readonly bytes: number;
+}
+
+const ASIDE = '.fetching-';
+/** A download that still runs, perhaps in another console, is never silent for so long. */
+const ABANDONED_MS = 600_000;
+
+export class Runtimes {
+  readonly #resources: Resources;
+  readonly #fetching = new Map<string, Promise<void>>();
+  readonly #facts = new Map<string, { stamp: string; digest: Promise<string> }>();
+
+  constructor(resources: Resources) {
+    this.#resources = resources;
+  }
+
+  /** What a host must have. Needs no download. `machine`: output of `uname -m`. Throws FailureError `wrongArchitecture`. */
+  async describe(machine: string, host: string): Promise<FileFacts> {
+    const { pinned, installed } = this.#sourcesOf(machine, host);
+    return pinned ? { digest: pinned.sha256, bytes: pinned.bytes } : this.factsOf(installed ?? '');
+  }
+
+  /** A file that has the digest now. Throws FailureError `wrongArchitecture`, `noRuntime`. */
+  async pathFor(machine: string, host: string): Promise<string> {
+    const { pinned, installed } = this.#sourcesOf(machine, host);
+    if (pinned === undefined) return installed ?? '';
+    const cached = join(this.#resources.runtimeCacheDir, `${pinned.name}-${pinned.version}`, 'bin/node');
+    await removeAbandoned(dirname(cached));
+    const damage: string[] = [];
+    for (const path of [installed, cached]) {
+      if (path === undefined || !existsSync(path)) continue;
+      const facts = await this.factsOf(path).catch(() => null);
+      if (facts?.digest === pinned.sha256) return path;
+      damage.push(` ${path} ${facts === null ? 'cannot be read' : 'has another digest, and is not used'}.`);
+    }
+    const { downloadUrl, unpackRuntime } = await import('./runtime-download.ts');
+    const url = downloadUrl(pinned);
+    const brought = join(this.#resources.runtimeCacheDir, `${pinned.name}-${pinned.version}.tgz`);
+    const from = existsSync(brought) ? brought : url;
+    const fetching = this.#fetching.get(cached) ?? install(pinned, cached, (to) => unpackRuntime(from, pinned, to));
+    this.#fetching.set(cached, fetching);
+    try {
+      await fetching;
+      return cached;
+    } catch (cause) {
+      const { why, nextStep } = explained(cause as Error, { url, brought, isBrought: from === brought });
+      throw new FailureError(
+        {
+          kind: 'noRuntime',
+          host,
+          message: `${host} is ${machine}, and the Node runtime for it is not available.${damage.join('')} ${why}`,
+          nextStep: `${nextStep}, then run this again.`,
+        },
+        { cause },
+      );
+    } finally {
+      this.#fetching.delete(cached);
+    }
+  }
+
+  /** A file is read again only if it has changed. */
+  async factsOf(path: string): Promise<FileFacts> {
+    const { size, ctimeMs, mtimeMs } = await stat(path);
+    const stamp = `${size} ${ctimeMs} ${mtimeMs}`;
+    const known = this.#facts.get(path);
+    const digest = known?.stamp === stamp ? known.digest : sha256OfFile(path);
+    this.#facts.set(path, { stamp, digest });
+    return { digest: await digest, bytes: size };
+  }
+
+  /** At least one of the two is there. */
+  #sourcesOf(machine: string, host: string): { pinned: RuntimePackage | undefined; installed: string | undefined } {
+    const architecture = runtimeArchitectures[machine] ?? '';
+    const { runtimes, runtimePackages } = this.#resources;
+    const known = Object.keys({ ...runtimes, ...runtimePackages });
+    if (known.includes(architecture))
+      return { pinned: runtimePackages[architecture], installed: runtimes[architecture] };
+    throw new FailureError({
+      kind: 'wrongArchitecture',
+      host,
+      message: `${host} is ${machine}, and there is a runtime for ${listed(known)} only.`,
+      nextStep: 'Use a host of another architecture.',
+    });
+  }
+}
+
+function explained(
+  { message, code, path }: NodeJS.ErrnoException,
+  { url, brought, isBrought }: { url: URL | null; brought: string; isBrought: boolean },
+): { why: string; nextStep: string } {
+  if (code === 'ENOSPC' || code === 'EDQUOT' || (path !== undefined && path !== brought))
+    return {
+      why: `It cannot be stored: ${message}.`,
+      nextStep: `Make ${dirname(brought)} a folder that you may write to, with free space and nothing in the way`,
+    };
+  const why = `${isBrought ? `${brought} cannot be used` : 'The download failed'}: ${message}.`;
+  if (url === null) return { why, nextStep: `Correct npm's setting "registry", or save the package as ${brought}` };
+  // Without a login that the registry's address may hold.
+  const address = `${url.origin}${url.pathname}`;
+  return { why, nextStep: `Download ${address} on a computer with network access, save it here as ${brought}` };
+}
+
+/** Deletes what interrupted downloads have left. Never rejects. */
+async function removeAbandoned(folder: string): Promise<void> {
+  const names = await readdir(folder).catch(() => []);
+  const remove = async (aside: string) => {
+    const { mtimeMs } = await stat(join(aside, 'node')).catch(() => stat(aside));
+    if (Date.now() - mtimeMs > ABANDONED_MS) await rm(aside, { recursive: true });
+  };
+  await Promise.allSettled(names.filter((name) => name.startsWith(ASIDE)).map((name) => remove(join(folder, name))));
+}
+
+/** The file gets its name only when it is whole and has the digest. */
+async function install(pinned: RuntimePackage, path: string, write: (to: string) => Promise<void>): Promise<void> {
+  await mkdir(dirname(path), { recursive: true });
+  const aside = await mkdtemp(join(dirname(path), ASIDE));
+  try {
+    const file = join(aside, 'node');
+    await write(file);
+    const digest = await sha256OfFile(file);
+    if (digest !== pinned.sha256) throw new Error(`its runtime has the digest ${digest}, not ${pinned.sha256}`);
+    await rename(file, path);
+  } finally {
+    await rm(aside, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,33 @@
+/** Says why a script of `step-script.ts` failed, by its exit code. */
+
+import { SshError } from '../../../hosts/ssh/basics/ssh-error.ts';
+import { FailureError, type FailureFacts } from '../../../state/failures/failure.ts';
+import { LOCK_LOST } from './lock-fence.ts';
+import { NOT_OURS } from './step-script.ts';
+
+/** `what`: the files or the node that the script worked on. Other errors than its own are returned as they are. */
+export function scriptFailure(error: unknown, { host, what }: { host: string; what: string }): unknown {
+  if (!(error instanceof SshError) || error.kind !== 'commandFailed') return error;
+  const { exitCode, stderr } = error;
+  const facts = { host, exitCode, stderr, command: 'sh -s (steps of the plan)' };
+  const failed = (own: FailureFacts) => new FailureError({ ...facts, ...own }, { cause: error });
+  const said = (stderr ?? '').trim().split('\n').at(-1) ?? '';
+  if (error.isOutOfSpace)
+    return failed({
+      kind: 'diskFull',
+      message: `There was no space left on the disk for ${what}. No partial file was installed.`,
+      nextStep:
+        'Free some space on that file system (`df -h` shows it), then run this again. It continues where it stopped.',
+    });
+  if (exitCode === LOCK_LOST)
+    return failed({
+      kind: 'lockLost',
+      message: `The operation lock on ${host} is not this operation's any more: it was not renewed in time (this computer slept, or was cut off), and another one took it. That step changed nothing.`,
+      nextStep: 'See what the other console does, and run this again after it.',
+    });
+  return failed({
+    kind: exitCode === NOT_OURS ? 'foreignFiles' : 'stepFailed',
+    message: exitCode === NOT_OURS ? `${said}. Nothing was overwritten.` : `A step failed (${what}): ${said}.`,
+    nextStep: 'Fix the problem that the host reports, then run this again. It continues where it stopped.',
+  });
+}

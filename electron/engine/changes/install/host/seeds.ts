@@ -1,0 +1,129 @@
+/**
+ * Snapshots that clusters and their generations begin with. The store says which one, and the file is in the folder of
+ * the cluster's keys until all nodes have started with it. So an interrupted restore can continue without the backup.
+ */
+import { createHash } from 'node:crypto';
+import { createReadStream, existsSync } from 'node:fs';
+import { mkdir, open, rename, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import type { BackupContent, RestoreRequest } from '../../../../contract/backup.ts';
+import { ConcurrencyLimit } from '../../../hosts/ssh/basics/concurrency-limit.ts';
+import { syncFolder } from '../../../state/computer/private-files.ts';
+import { FailureError } from '../../../state/failures/failure.ts';
+import { generationOf, type StoredCluster, seedSchema } from '../../../state/store/records.ts';
+import type { FleetStore } from '../../../state/store/store.ts';
+import { readBackup } from '../../backup/backup-file.ts';
+import type { SeedFile } from '../plan/desired.ts';
+import type { HostWish } from './host-wish.ts';
+
+const SEEDS = 'seed';
+
+export class Seeds {
+  /** Restores as new begin one at a time. Equal plans have the same cluster id, and so the same file. */
+  readonly newClusters = new ConcurrencyLimit(1);
+  readonly #store: FleetStore;
+  readonly #clustersDir: string;
+
+  constructor(parts: { store: FleetStore; clustersDir: string }) {
+    this.#store = parts.store;
+    this.#clustersDir = parts.clustersDir;
+  }
+
+  /** The seed of the cluster's present generation. null: it started without data. */
+  of({ clusterId, beginnings }: StoredCluster): SeedFile | null {
+    return beginnings?.at(-1)?.seed ?? this.#store.getDocument(SEEDS, clusterId, seedSchema);
+  }
+
+  pathOf(clusterId: string, generation = 1): string {
+    return join(this.#clustersDir, clusterId, generation === 1 ? 'seed.snapshot' : `seed-${generation}.snapshot`);
+  }
+
+  /** The seed of the present generation, if this computer has it. The file may be left from an attempt that never began. */
+  async here(cluster: StoredCluster): Promise<(SeedFile & { path: string }) | null> {
+    const seed = this.of(cluster);
+    const path = this.pathOf(cluster.clusterId, generationOf(cluster));
+    if (seed === null || !existsSync(path)) return null;
+    const hash = createHash('sha256');
+    await pipeline(createReadStream(path), hash);
+    return hash.digest('hex') === seed.sha256 ? { ...seed, path } : null;
+  }
+
+  /** The file to upload. Throws FailureError `noSeed` if another console made it. */
+  fileFor({ cluster, member, host }: HostWish): string {
+    const path = this.pathOf(cluster.clusterId, generationOf(cluster));
+    if (existsSync(path)) return path;
+    throw new FailureError({
+      kind: 'noSeed',
+      host: host.name,
+      message: `${member.name} must begin with the snapshot that ${cluster.name} began with, and this console does not have it (${path}). Its data were not touched.`,
+      nextStep:
+        'Apply the plan in the console that restored the cluster. Without that console: if the cluster serves, replace the node; if not, restore a backup again.',
+      remedies: [
+        { kind: 'replaceNode', cluster: cluster.name, node: member.name, host: host.name },
+        { kind: 'restoreInPlace', cluster: cluster.name },
+      ],
+    });
+  }
+
+  /** Extracts the snapshot from a backup. Throws FailureError `badBackup`. */
+  async take(
+    clusterId: string,
+    { path: backupPath, revisionBump }: Pick<RestoreRequest, 'path' | 'revisionBump'>,
+    { generation = 1, onPiece }: { generation?: number; onPiece?: (bytes: Uint8Array) => void } = {},
+  ): Promise<{ seed: SeedFile; manifest: BackupContent }> {
+    const path = this.pathOf(clusterId, generation);
+    const aside = `${path}.part`;
+    await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+    const file = await open(aside, 'w', 0o600);
+    let manifest: BackupContent;
+    try {
+      manifest = await readBackup(backupPath, (bytes) => {
+        onPiece?.(bytes);
+        return file.writeFile(bytes);
+      });
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+    await rename(aside, path);
+    await syncFolder(dirname(path));
+    // The nodes add a no-op to a snapshot of slot 0, so that one that joins later must fetch it.
+    const slot = Math.max(manifest.slot, 1);
+    const { snapshotSha256: sha256, snapshotBytes: bytes } = manifest;
+    return { seed: { slot, sha256, bytes, revisionBump, isPlanted: false }, manifest };
+  }
+
+  /** Call it in the transaction that creates the cluster. Without its snapshot, the cluster would start empty. */
+  put(clusterId: string, seed: SeedFile): void {
+    this.#store.putDocument(SEEDS, clusterId, seed);
+  }
+
+  /** Called when the cluster serves. `isEverywhere`: all first members have started, so the files are deleted. */
+  async planted(clusterId: string, { isEverywhere = true } = {}): Promise<void> {
+    const cluster = this.#store.cluster(clusterId);
+    const before = this.of(cluster);
+    if (before === null || before.isPlanted) return;
+    const seed = { ...before, isPlanted: isEverywhere };
+    const { beginnings = [] } = cluster;
+    const last = beginnings.at(-1);
+    if (last === undefined) this.put(clusterId, seed);
+    else
+      this.#store.putCluster({
+        ...cluster,
+        beginnings: [...beginnings.slice(0, -1), { ...last, seed, hasServed: true }],
+      });
+    const needed = isEverywhere ? 0 : 1;
+    for (let generation = generationOf(cluster) - needed; generation >= 1; generation--)
+      await this.discard(clusterId, generation);
+  }
+
+  async discard(clusterId: string, generation: number): Promise<void> {
+    const path = this.pathOf(clusterId, generation);
+    await Promise.all([path, `${path}.part`].map((file) => rm(file, { force: true })));
+  }
+
+  forget(clusterId: string): void {
+    this.#store.removeDocument(SEEDS, clusterId);
+  }
+}

@@ -1,0 +1,37 @@
+/** Tests when a new cluster has a quorum. */
+import { expect, it } from 'vitest';
+import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
+import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
+import { type Example, observedExample } from '../../../monitoring/status/observed-example.ts';
+import { Observations } from '../../../monitoring/telemetry/observations.ts';
+import { waitForQuorum } from './serving.ts';
+
+const clusterId = 'c-00000001';
+const ended = AbortSignal.abort(new Error('the wait would go on'));
+const stale = { ageMs: 4000 };
+
+/** The immediate result. A wait is aborted. */
+async function quorumOf(example: Example, including?: number): Promise<string> {
+  const status = clusterStatusOf(observedExample(example));
+  const member = status.members.find((one: MemberStatus) => one.memberSlot === including);
+  const observations = new Observations();
+  observations.waitFor = async (probe) => probe();
+  const port = { observations, status: () => status };
+  const wanted = member ? { clusterId, including: { ...member, clusterId } } : { clusterId };
+  const result = await waitForQuorum(port, wanted, ended).catch((error: Error) => ({ detail: error.message }));
+  return result.detail ?? '';
+}
+
+it('has one when enough nodes follow one leader now', async () => {
+  expect(await quorumOf({ voters: 3 })).toBe('node-1 leads');
+  expect(await quorumOf({ voters: 3, change: { 3: stale } }, 2)).toBe('node-1 leads');
+});
+
+it('has none on claims of the past, nor without the node that was asked for', async () => {
+  const most = await quorumOf({ voters: 3, change: { 2: stale, 3: stale } });
+  expect(most).toContain('node-1 follows node-1 and reaches 2 of 2 peers; node-2 does not answer');
+  expect(await quorumOf({ voters: 3, change: { 3: stale } }, 3)).toContain('node-3 does not answer');
+  const cutOff = { sample: { quorumConnected: false, believedLeader: 0, leaderBallot: 0 } };
+  const alone = { 2: cutOff, 3: cutOff };
+  expect(await quorumOf({ voters: 3, change: alone })).toContain('did not agree on a leader');
+});

@@ -1,0 +1,179 @@
+/**
+ * Checks whether a cluster works: first, a majority must report the same leader. Then a write through one node must
+ * be readable through all of them.
+ */
+
+import { randomBytes } from 'node:crypto';
+import { formatDuration, listed } from '../../../../../cluster-node/contract/wording.ts';
+import { wayToRenew } from '../../../../contract/certificates.ts';
+import type { Remedy } from '../../../../contract/remedies.ts';
+import { EtcdCallError } from '../../../hosts/etcd/call-error.ts';
+import { DEFAULT_TIMEOUTS, EtcdClient } from '../../../hosts/etcd/client.ts';
+import type { KeptWay } from '../../../hosts/registry/client-ways.ts';
+import type { ServicePort } from '../../../monitoring/live/node-port.ts';
+import type { ClusterStatus } from '../../../monitoring/status/cluster-status.ts';
+import { isSilent, type MemberStatus } from '../../../monitoring/status/member-status.ts';
+import { nextStepsOr } from '../../../monitoring/status/next-steps.ts';
+import type { Wait } from '../../../monitoring/telemetry/observations.ts';
+import { FailureError } from '../../../state/failures/failure.ts';
+import { limitMs } from '../../../state/failures/limits.ts';
+import { advice, asNextStep, joined } from '../../../state/failures/pure/advice.ts';
+import { type StepReport, type StepResult } from '../../../state/operations/operations.ts';
+import type { StoredMember } from '../../../state/store/records.ts';
+import type { Followed } from '../../runner/follow.ts';
+import { followWork, isTooBusyToTell, sayWork, type Watched } from '../../runner/work-watch.ts';
+import { notServing } from './not-serving.ts';
+
+const RETRY_MS = 100;
+const KEY_PREFIX = 'synod/verify/';
+
+/**
+ * Waits until a quorum follows one leader, including the node `including`. Throws FailureError `noQuorum` with the
+ * state of each node.
+ */
+export async function waitForQuorum(
+  port: Pick<ServicePort, 'observations' | 'status'>,
+  wanted: { clusterId: string; including?: Pick<StoredMember, 'memberSlot'>; report?: StepReport },
+  signal: AbortSignal,
+): Promise<StepResult> {
+  const { clusterId, including, report } = wanted;
+  const wait = { clusterId, report, timeoutMs: limitMs.agreement, signal };
+  const leader = await followWork(port, wait, (status) => agreedLeader(status, including));
+  if (leader) return { state: 'succeeded', detail: `${leader.name} leads` };
+  throw noQuorum(port.status(clusterId));
+}
+
+/** For a test write that needs every node: one may load longer than the quorum does. */
+export async function awaitStarts(port: Followed, wait: Omit<Wait, 'timeoutMs'> & Watched): Promise<void> {
+  await followWork(port, { ...wait, timeoutMs: limitMs.start }, ({ members }) => !members.some(isStarting) || null);
+}
+
+function isStarting(member: MemberStatus): boolean {
+  // A busy host's samples come late, and its node is slow to say that it starts.
+  const { sample, service, isHostBusy = false } = member.observation ?? {};
+  if (isTooBusyToTell(member)) return true;
+  if (sample !== null || service?.state !== 'running' || member.pausedBy !== null) return false;
+  return isHostBusy || (member.fresh && (sayWork(member) !== null || !isSilent(member)));
+}
+
+function agreedLeader(
+  status: ClusterStatus,
+  including: Pick<StoredMember, 'memberSlot'> | undefined,
+): MemberStatus | null {
+  if (status.leader === null || status.working.length < status.quorumSize) return null;
+  if (including && !status.working.includes(including.memberSlot)) return null;
+  return status.members.find((member) => member.memberSlot === status.leader?.memberSlot) ?? null;
+}
+
+function noQuorum(status: ClusterStatus): FailureError {
+  const { members, hosts, cluster } = status;
+  const words = members.map((member) => {
+    const { name, sample, service } = member;
+    if (!sample && sayWork(member) !== null) return `${name} ${sayWork(member)}`;
+    if (!sample) return `${name} does not answer${service?.reason ? ` (${service.reason})` : ''}`;
+    const leader = members.find((other) => other.memberSlot === sample.believedLeader)?.name ?? 'no leader';
+    const reached = sample.peers.filter((peer) => peer.connected).length;
+    return `${name} follows ${leader} and reaches ${reached} of ${members.length - 1} peers`;
+  });
+  const names = members.map(({ hostId }) => hosts.get(hostId)?.name ?? hostId);
+  const answers = (slot: number) => members.some(({ memberSlot, sample }) => memberSlot === slot && sample !== null);
+  const isCut = members.some(({ sample }) => sample?.peers.some((peer) => !peer.connected && answers(peer.memberSlot)));
+  const showLog = { kind: 'showLog', cluster: cluster.name } as const;
+  const otherwise = isCut
+    ? advice(
+        "Check that the hosts reach each other on the peer port, which a firewall may block, and read the nodes' logs.",
+        { kind: 'checkHosts', hosts: names },
+        showLog,
+      )
+    : advice("Read the nodes' logs.", showLog);
+  return new FailureError({
+    kind: 'noQuorum',
+    message: `The nodes did not agree on a leader, and none was seen to make progress for at least ${formatDuration(limitMs.agreement)}: ${words.join('; ')}.`,
+    ...asNextStep(joined([...nextStepsOr(status, otherwise), 'Then run this again.'])),
+  });
+}
+
+/**
+ * Writes and reads a test key. Throws FailureError `notServing` with the node that failed. Deletes the key, after a
+ * failure through each node once. So a key in `synod/verify/` only remains if no node works.
+ *
+ * The quota and a client's alarm are no failure of the operation, which may be their very repair. Where puts are
+ * refused, the deletion shows that writes are decided.
+ */
+export async function verifyServing(
+  ways: readonly KeptWay[],
+  { cluster, keys }: ClusterStatus,
+  signal: AbortSignal,
+): Promise<StepResult> {
+  const clients = ways.map((way) => ({ member: way.member, client: new EtcdClient(way) }));
+  const probe = { key: `${KEY_PREFIX}${randomBytes(6).toString('hex')}`, value: randomBytes(12).toString('hex') };
+  const trying = { signal, renew: wayToRenew(cluster.name, keys) };
+  const remove = (client: EtcdClient) => client.deleteRange({ key: Buffer.from(probe.key) });
+  let isRemoved = false;
+  const each = ways.length === 1 ? 'its node' : 'each node';
+  const close = () => clients.forEach(({ client }) => client.close());
+  signal.addEventListener('abort', close);
+  try {
+    const first = clients[0];
+    if (!first) throw new Error('a cluster has members');
+    const refusal = await persist({ member: first.member, ...trying }, () => put(first.client, probe));
+    if (refusal === 'corrupt') return { state: 'skipped', detail: "a client's alarm refuses every change" };
+    const written = refusal === null ? probe.value : null;
+    await Promise.all(
+      clients.map(({ member, client }) =>
+        persist({ member, ...trying }, async () => {
+          const found = await client.get(probe.key);
+          const value = found === null ? null : Buffer.from(found.value).toString('utf8');
+          if (value !== written)
+            throw new Error(`a linearizable read gave ${value ?? 'nothing'}, not what was written`);
+        }),
+      ),
+    );
+    await persist({ member: first.member, ...trying }, () => remove(first.client));
+    isRemoved = true;
+    const how = refusal === null ? 'written once' : 'the quota or an alarm refuses puts; deleted once';
+    return { state: 'succeeded', detail: `${how}, read on ${each}${sayRelayed(ways)}` };
+  } finally {
+    signal.removeEventListener('abort', close);
+    close();
+    const tidying = isRemoved ? [] : ways.map((way) => new EtcdClient(way, { ...DEFAULT_TIMEOUTS, isPatient: false }));
+    await Promise.any(tidying.map(remove)).catch(() => undefined);
+    for (const client of tidying) client.close();
+  }
+}
+
+/** A firewall that keeps this computer out may keep the clients out too, so the operator is told. */
+function sayRelayed(ways: readonly KeptWay[]): string {
+  const names = ways.filter(({ routeTaken }) => routeTaken() === 'tunnel').map(({ member }) => member.name);
+  return names.length === 0 ? '' : `; through SSH to ${listed(names)}, since this computer has no direct way`;
+}
+
+/** null: it was written. */
+async function put(client: EtcdClient, probe: { key: string; value: string }): Promise<'noSpace' | 'corrupt' | null> {
+  try {
+    await client.put(probe.key, probe.value);
+    return null;
+  } catch (error) {
+    const refusal = error instanceof EtcdCallError ? error.refusal : undefined;
+    if (refusal === 'noSpace' || refusal === 'corrupt') return refusal;
+    throw error;
+  }
+}
+
+/** Repeats the call until it succeeds or the time is up. All three changes may be repeated. */
+async function persist<T>(
+  at: { member: StoredMember; signal: AbortSignal; renew: Remedy },
+  attempt: () => Promise<T>,
+): Promise<T> {
+  const deadline = performance.now() + limitMs.start;
+  for (;;) {
+    at.signal.throwIfAborted();
+    try {
+      return await attempt();
+    } catch (error) {
+      at.signal.throwIfAborted();
+      if (performance.now() > deadline) throw notServing(at.member, error, at.renew);
+      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+    }
+  }
+}

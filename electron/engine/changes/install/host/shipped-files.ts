@@ -1,0 +1,80 @@
+/**
+ * The two large files for each host: the Node runtime for its architecture, and the release. Their digests are
+ * computed once.
+ */
+
+import type { HostCall, HostPort } from '../../../hosts/port/host-port.ts';
+import type { Uploaded } from '../../../hosts/port/transport.ts';
+import { ConcurrencyLimit } from '../../../hosts/ssh/basics/concurrency-limit.ts';
+import type { EngineResources } from '../../../state/computer/resources.ts';
+import type { ShippedResource } from '../plan/resources.ts';
+import type { FileFacts, Runtimes } from './runtimes.ts';
+
+export type ShippedFacts = Readonly<Record<'runtime' | 'release', FileFacts>>;
+
+export interface ShipOptions extends HostCall {
+  /** The host's name. */
+  readonly host: string;
+  /** Path of the snapshot for a restored cluster. null: none. */
+  readonly seedPath: string | null;
+  /** Output of `uname -m`. */
+  readonly architecture: string;
+  /** Part of the temporary file's name, because two consoles may send the same file. */
+  readonly consoleId: string;
+  readonly signal: AbortSignal;
+  readonly onProgress: (progress: { sentBytes: number; totalBytes: number }) => void;
+}
+
+export class Shipping {
+  readonly #resources: EngineResources;
+  readonly #runtimes: Runtimes;
+  /** Keyed by host and path. */
+  readonly #turns = new Map<string, ConcurrencyLimit>();
+
+  constructor(parts: { resources: EngineResources; runtimes: Runtimes }) {
+    this.#resources = parts.resources;
+    this.#runtimes = parts.runtimes;
+  }
+
+  /** The files for a host with this architecture. Throws FailureError `wrongArchitecture`. */
+  async describe(architecture: string, host: string): Promise<ShippedFacts> {
+    const [runtime, release] = await Promise.all([
+      this.#runtimes.describe(architecture, host),
+      this.#runtimes.factsOf(this.#resources.nodeBundlePath),
+    ]);
+    return { runtime, release };
+  }
+
+  /**
+   * Uploads a file. Does nothing if the host has it already. If several clusters are created on a host at the same
+   * time, the second one waits and then finds the files. Throws SshError, and FailureError `noRuntime`.
+   */
+  async ship(port: Pick<HostPort, 'upload'>, file: ShippedResource, options: ShipOptions): Promise<Uploaded> {
+    const place = `${options.login.hostId} ${file.path}`;
+    const turn = this.#turns.get(place) ?? new ConcurrencyLimit(1);
+    this.#turns.set(place, turn);
+    const release = await turn.enter(options.signal);
+    try {
+      const upload = {
+        localPath: await this.#pathOf(file.source, options),
+        remotePath: file.path,
+        partPath: `${file.path}.part-${options.consoleId}`,
+        mode: file.access.mode,
+        sha256: file.digest,
+        bytes: file.bytes,
+        compress: file.source === 'seed' ? 'ifWorthIt' : 'always',
+        onProgress: options.onProgress,
+      } as const;
+      return await port.upload(upload, options);
+    } finally {
+      release();
+    }
+  }
+
+  async #pathOf(source: ShippedResource['source'], options: ShipOptions): Promise<string> {
+    if (source === 'release') return this.#resources.nodeBundlePath;
+    if (source === 'runtime') return this.#runtimes.pathFor(options.architecture, options.host);
+    if (options.seedPath === null) throw new Error('there is no seed to ship');
+    return options.seedPath;
+  }
+}

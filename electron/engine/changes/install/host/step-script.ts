@@ -1,0 +1,311 @@
+/**
+ * Converts a plan's steps into one shell script. It is sent through stdin, so that contents such as keys do not
+ * appear in process lists. Each step can be repeated at any time. Files are written to a temporary name, synced and
+ * renamed, and their folders are synced, so that they survive a power failure. The whole script is one function that
+ * is called in the last line. So it does nothing if it arrives incomplete.
+ */
+import { BACKUP_FOLDER } from '../../../../../cluster-node/contract/backups.ts';
+import { type NodePlace, type PlaceName, SET_ASIDE_PREFIX } from '../../../../../cluster-node/contract/host-layout.ts';
+import { FORMER_SUPERBLOCK } from '../../../../../cluster-node/contract/salvage.ts';
+import type { Script } from '../../../hosts/port/script.ts';
+import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
+import { limitMs } from '../../../state/failures/limits.ts';
+import type { HostStep } from '../plan/host-plan.ts';
+import { recordedProcessFunctions } from '../plan/recorded-process.ts';
+import { type Access, type Resource, unitsOf } from '../plan/resources.ts';
+import { fenceLines, type LockFence } from './lock-fence.ts';
+
+/** Exit code if a foreign file is in the way. */
+export const NOT_OURS = 73;
+/** Message of a script that waited too long for another one. */
+export const AT_WORK = 'another Synod script has been running here for a minute';
+/** Exit code if a process survives SIGKILL, for example because its disk hangs. */
+const OUTLIVED = 75;
+
+/** True for steps that the script executes. The others are uploads and calls to the agent. */
+export function isScripted({ resource }: HostStep): boolean {
+  return resource.kind !== 'shipped' && resource.kind !== 'service';
+}
+
+export interface ScriptPlace {
+  readonly place: PlaceName;
+  /** The node's `run/` folder for nodes in the home folder. It has the records of the node's processes. */
+  readonly runDir: string;
+  readonly fence?: LockFence | null;
+  /** A file without which nothing is done, and the script ends with `NOT_OURS`. */
+  readonly onlyWith?: string;
+}
+
+export interface StepsInput extends ScriptPlace {
+  /** Only those for which `isScripted` holds. */
+  readonly steps: readonly HostStep[];
+}
+
+export const applySteps: Script<StepsInput> = {
+  name: 'applySteps',
+  effect: 'changes',
+  limits: { patienceMs: limitMs.queuedScript },
+  shell: ({ steps, ...at }) => stepScript(steps, at),
+  read: (stdout, { steps }) => {
+    if (stepsDone(stdout) < steps.length) throw new Error(`the host did ${stepsDone(stdout)} of ${steps.length} steps`);
+  },
+};
+
+/** Returns a script that prints `done<TAB><index>` after each step. */
+export function stepScript(steps: readonly HostStep[], at: ScriptPlace): string {
+  const lines = steps.map((step, index) => `${commandOf(step, at)}\nprintf 'done\\t${index}\\n'`);
+  const reload =
+    at.place === 'system'
+      ? 'systemctl daemon-reload'
+      : 'XDG_RUNTIME_DIR=/run/user/$(id -u) systemctl --user daemon-reload 2>/dev/null || true';
+  // Also after a failure or a lost connection: the next plan finds the files right, and would neither reload nor sync.
+  return `synod_main() {
+${head(at.place)}
+${fenceLines(at.fence)}
+${at.onlyWith === undefined ? '' : requireFile(at.onlyWith)}
+finish() {
+  [ -z "$pending" ] || rm -f -- "$pending"
+  ${steps.some(touchesUnits) ? reload : ''}
+  sync_touched
+}
+trap 'trap "" HUP PIPE TERM; finish >/dev/null 2>&1 || true' EXIT
+trap 'exit 1' HUP PIPE TERM
+${lines.join('\n')}
+finish
+trap - EXIT
+}
+synod_main
+`;
+}
+
+/** Returns a script of shell lines that waits for other scripts on the host, and does nothing if it arrives incomplete. */
+export function hostScript(lines: readonly string[], at: Pick<ScriptPlace, 'place' | 'fence'>): string {
+  return `synod_main() {
+${head(at.place)}
+${fenceLines(at.fence)}
+${lines.join('\n')}
+}
+synod_main
+`;
+}
+
+function requireFile(path: string): string {
+  return `[ -f ${words(path)} ] || in_the_way ${words(`${path} is missing`)}`;
+}
+
+function touchesUnits({ resource }: HostStep): boolean {
+  return 'path' in resource && /\/systemd\/(system|user)\//.test(resource.path);
+}
+
+/** Number of steps that the script has completed. */
+export function stepsDone(stdout: string): number {
+  return stdout.split('\n').filter((line) => /^done\t\d+$/.test(line)).length;
+}
+
+function head(place: PlaceName): string {
+  return `set -eu
+umask 077
+LC_ALL=C; export LC_ALL
+pending=
+exec 9<${place === 'home' ? '"$HOME"' : '/'}
+! command -v flock >/dev/null 2>&1 || flock -w 60 9 || { echo '${AT_WORK}' >&2; exit 1; }
+in_the_way() { echo "$1" >&2; exit ${NOT_OURS}; }
+access() { # path, owner:group or nothing, mode
+  [ -z "$2" ] || chown "$2" "$1"
+  chmod "$3" "$1"
+}
+parents() { [ -d "\${1%/*}/" ] || (umask 022; mkdir -p "\${1%/*}/"); }
+touched=
+folder() { # path, owner:group or nothing, mode
+  [ ! -L "$1" ] || in_the_way "$1 is a symbolic link, not a folder"
+  parents "$1"
+  if [ -d "$1" ]; then access "$@"; else mkdir -m "$3" "$1"; [ -z "$2" ] || chown "$2" "$1"; fi
+  touched="$touched
+\${1%/*}/"
+}
+put() { # path, owner:group or nothing, mode, content in base64
+  [ ! -L "$1" ] && { [ ! -e "$1" ] || [ -f "$1" ]; } || in_the_way "$1 is not a plain file"
+  [ ! -L "$1.synod-new" ] && [ ! -e "$1.synod-new" ] || rm -f -- "$1.synod-new"
+  parents "$1"
+  pending=$1.synod-new
+  printf %s "$4" | base64 -d > "$pending"
+  access "$pending" "$2" "$3"
+  sync "$pending"
+  mv -f -- "$pending" "$1"
+  pending=
+  touched="$touched
+\${1%/*}/"
+}
+link() { # path, where it leads
+  [ -L "$1" ] || [ ! -e "$1" ] || in_the_way "$1 is not a link"
+  [ ! -L "$1.synod-new" ] && [ ! -e "$1.synod-new" ] || rm -f -- "$1.synod-new"
+  parents "$1"
+  pending=$1.synod-new
+  ln -s -- "$2" "$pending"
+  mv -fT -- "$pending" "$1"
+  pending=
+  touched="$touched
+\${1%/*}/"
+}
+sync_touched() ( # each folder once
+  set -f
+  IFS='
+'
+  set -- $(printf '%s\n' "$touched" | sort -u)
+  [ $# -eq 0 ] || sync "$@"
+)
+remove_file() { [ ! -d "$1" ] || [ -L "$1" ] || in_the_way "$1 is a folder"; rm -f -- "$1"; }
+remove_tree() {
+  [ ! -L "$1" ] || in_the_way "$1 is a link"
+  rm -rf -- "$1"
+  sync "\${1%/*}/" 2>/dev/null || true # otherwise a power cut brings it back
+}
+remove_empty() { [ -L "$1" ] || [ ! -d "$1" ] || rmdir -- "$1" 2>/dev/null || true; }`;
+}
+
+function commandOf({ resource, change, to }: HostStep, at: ScriptPlace): string {
+  switch (resource.kind) {
+    case 'user':
+      return addUser(resource.name, resource.home);
+    case 'folder':
+      return `folder ${words(resource.path, ...accessWords(resource.access))}`;
+    case 'file': {
+      const content = Buffer.from(resource.content ?? '', 'utf8').toString('base64');
+      return `put ${words(resource.path, ...accessWords(resource.access), content)}`;
+    }
+    case 'link':
+      return `link ${words(resource.path, resource.to)}`;
+    case 'linger':
+      return startLingering(resource);
+    case 'noLinger':
+      return endLingering(resource);
+    case 'setAside':
+      return `${stopLines(at.place, resource.node)}\n${setAside(resource.path, to ?? '')}`;
+    case 'noFile':
+      return `remove_file ${words(resource.path)}`;
+    case 'noTree':
+      return `${deleteTables(resource)}remove_tree ${words(resource.path)}`;
+    case 'noEmptyFolder':
+      return `remove_empty ${words(resource.path)}`;
+    case 'noUser':
+      return `! id -u ${words(resource.name)} >/dev/null 2>&1 || userdel ${words(resource.name)}`;
+    case 'socket':
+    case 'timer':
+      return `systemctl daemon-reload\nsystemctl start ${words(resource.name)}`;
+    case 'noSocket':
+    case 'noTimer': {
+      const units = words(...unitsOf(resource));
+      return `systemctl stop ${units} || ! systemctl is-active --quiet ${units} || exit 1
+systemctl reset-failed ${units} 2>/dev/null || true`;
+    }
+    case 'noService':
+      return at.place === 'system'
+        ? stopUnit(resource.unit.name)
+        : stopRecorded(at.runDir, resource.unit, 'disable --now');
+    case 'shipped':
+    case 'service':
+      throw new TypeError(`${resource.kind} (${change}) is not done by a script`);
+  }
+}
+
+function words(...all: readonly string[]): string {
+  return all.map(shellQuote).join(' ');
+}
+
+function accessWords({ owner, group, mode }: Access): [string, string] {
+  return [owner === null ? '' : `${owner}:${group}`, mode.toString(8).padStart(4, '0')];
+}
+
+/** The note comes first, so that an interruption cannot make it look like the operator's own setting. */
+function startLingering({ path, note, user, bySudo }: Extract<Resource, { kind: 'linger' }>): string {
+  return `if [ ! -e ${words(path)} ]; then
+  put ${words(note)} '' 0600 ''
+  ${bySudo ? 'sudo -n ' : ''}loginctl --no-ask-password enable-linger ${words(user)} </dev/null || { rm -f -- ${words(note)}; exit 1; }
+  sync ${words(path)} ${words(path.slice(0, path.lastIndexOf('/')))} 2>/dev/null || true # logind does not
+fi`;
+}
+
+/** Lingering stays if other services of the login have come to need it, or if the login has lost the right. */
+function endLingering({ path, user }: Extract<Resource, { kind: 'noLinger' }>): string {
+  const disable = `loginctl --no-ask-password disable-linger ${words(user)} </dev/null 2>/dev/null`;
+  return `needed=no
+for other in "$HOME"/.config/systemd/user/*.wants/* "$HOME"/.config/containers/systemd/*; do [ ! -e "$other" ] || needed=yes; done
+[ $needed = yes ] || ${disable} || sudo -n ${disable} || true
+remove_file ${words(path)}`;
+}
+
+/** Comment of the system user, which identifies it as Synod's. */
+export const USER_COMMENT = 'Synod nodes';
+
+function addUser(name: string, home: string): string {
+  const who = words(name);
+  return `id -u ${who} >/dev/null 2>&1 || useradd --system --user-group --no-create-home --home-dir ${words(home)} --shell "$(command -v nologin || echo /usr/sbin/nologin)" --comment ${words(USER_COMMENT)} ${who}`;
+}
+
+/**
+ * The superblock goes first, because without it the node refuses to start on the rest. The flight record stays: it is
+ * the node's, not the generation's. If `to` exists, an earlier run has filled it, and what came later gets another name.
+ */
+function setAside(dataDir: string, to: string): string {
+  return `to=${words(to)}
+for entry in ${words(`${dataDir}/superblock`)} ${words(dataDir)}/*; do
+  case "\${entry##*/}" in recorder|${BACKUP_FOLDER}|lost+found|${SET_ASIDE_PREFIX}*) continue ;; esac
+  [ -e "$entry" ] || [ -L "$entry" ] || continue
+  folder "$to.part" '' 0700
+  mv -T --backup=numbered -- "$entry" "$to.part/\${entry##*/}"
+  sync "$to.part" ${words(dataDir)}
+done
+if [ -d "$to.part" ]; then
+  [ ! -f "$to.part/${FORMER_SUPERBLOCK}" ] || mv -T -- "$to.part/${FORMER_SUPERBLOCK}" "$to.part/superblock"
+  if [ -e "$to" ]; then mv -T -- "$to.part" "$to.$(date +%s%N)"; else mv -T -- "$to.part" "$to"; fi
+  sync ${words(dataDir)}
+fi`;
+}
+
+function deleteTables({ path, tablePrefix }: Extract<Resource, { kind: 'noTree' }>): string {
+  if (tablePrefix === undefined) return '';
+  return `for note in ${words(path)}/f-*.json; do
+  table=${words(tablePrefix)}$(basename "$note" .json)
+  [ ! -e "$note" ] || PATH=$PATH:/usr/sbin:/sbin nft "add table inet $table; delete table inet $table"
+done
+`;
+}
+
+/** Shell lines that stop the node, whatever state it is in. It still starts with its host. */
+export function stopLines(place: PlaceName, { unit, runDir }: NodePlace): string {
+  if (place === 'home') return stopRecorded(runDir, unit, 'stop');
+  return `systemctl stop ${words(unit.name)} || ! systemctl is-active --quiet ${words(unit.name)}`;
+}
+
+function stopUnit(unit: string): string {
+  // If the unit has failed and its file is missing, both commands may report that there is no such unit.
+  return `systemctl disable --now --quiet ${words(unit)} || systemctl stop ${words(unit)} || ! systemctl is-active --quiet ${words(unit)}
+systemctl reset-failed ${words(unit)} 2>/dev/null || true`;
+}
+
+/**
+ * Stops the unit, if there is one. Then ends the supervisor and node that `run/*.json` records, but only if boot and
+ * start time match.
+ */
+function stopRecorded(runDir: string, unit: { name: string; path: string }, verb: 'stop' | 'disable --now'): string {
+  return `if [ -f ${words(unit.path)} ]; then
+  XDG_RUNTIME_DIR=/run/user/$(id -u) systemctl --user ${verb} --quiet ${words(unit.name)} || true
+fi
+XDG_RUNTIME_DIR=/run/user/$(id -u) systemctl --user reset-failed ${words(unit.name)} 2>/dev/null || true
+set +e
+${recordedProcessFunctions}end() { # pid, start time, tenths of a second from SIGTERM to SIGKILL
+  kill -TERM "$1" 2>/dev/null
+  kill -CONT "$1" 2>/dev/null
+  tenths=0
+  while lives "$1" "$2"; do
+    [ $tenths -ne "$3" ] || kill -KILL "$1" 2>/dev/null
+    [ $tenths -lt $(($3 + 50)) ] || { echo "process $1 is still running after SIGKILL" >&2; exit ${OUTLIVED}; }
+    sleep 0.1; tenths=$((tenths + 1))
+  done
+}
+for record in ${words(`${runDir}/supervisor.json`, `${runDir}/node.json`)}; do
+  recorded "$record" || continue
+  ! lives "$pid" "$start" || end "$pid" "$start" 120
+done
+set -e`;
+}

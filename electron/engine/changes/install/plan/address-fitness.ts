@@ -1,0 +1,101 @@
+/** Judges whether a node can listen at its addresses, and find the others by their names. */
+import {
+  clientAddressOf,
+  isWildcard,
+  listenAddressesOf,
+  type NodeAddresses,
+} from '../../../../../cluster-node/contract/node-addresses.ts';
+import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
+import type { BadName, OwnAddress } from '../../../hosts/registry/own-address.ts';
+import { type Finding, fail, pass, refusing, unknown } from './check-item.ts';
+
+const CHECK = 'node address';
+
+/** One of a node's two ports. */
+interface Port {
+  readonly check: string;
+  readonly who: 'peers' | 'clients';
+  /** Where they are told to connect. */
+  readonly told: string;
+  readonly listen: string;
+  /** The operator's name for `listen`. */
+  readonly field: string;
+}
+
+/** One finding, and a second if clients have another address than peers. */
+export function addressFindings(
+  node: NodeAddresses,
+  { ownAddress, ownClientAddress = ownAddress }: Pick<GatheredFacts, 'ownAddress' | 'ownClientAddress'>,
+): Finding[] {
+  const { peer, client } = listenAddressesOf(node);
+  const told = clientAddressOf(node);
+  const forPeers = node.listenPeer === undefined ? 'peer address' : 'listen address for peers';
+  const forClients = node.listenClient === undefined ? 'client address' : 'listen address for clients';
+  const first = findingOf(
+    { check: CHECK, who: 'peers', told: node.address, listen: peer, field: forPeers },
+    ownAddress,
+  );
+  if (client === peer && told === node.address) return [first];
+  const second = { check: 'client address', who: 'clients', told, listen: client, field: forClients } as const;
+  return [first, findingOf(second, ownClientAddress)];
+}
+
+function findingOf(port: Port, { state, resolved, hostsLine, reachedAt }: OwnAddress): Finding {
+  const { check, who, told, listen, field } = port;
+  const isName = resolved !== listen && !isWildcard(listen) && !listen.includes(':');
+  const source = hostsLine === null ? '' : ` (line ${hostsLine} of /etc/hosts)`;
+  const means = `On the host itself, ${listen} is ${resolved}${source}`;
+  const real = reachedAt ?? `an address of the host that ${who} reach`;
+  const translated =
+    listen === told ? ` If ${told} is translated on the way, set the listen address for ${who} to that instead.` : '';
+  const nextStep = isName
+    ? `Make ${listen} mean ${real} in /etc/hosts there, or change the host's ${field} to that.`
+    : `Change the host's ${field} to one that it has${reachedAt === null ? '' : `, such as ${reachedAt}`}.${translated}`;
+  const refused = (found: string) => refusing('wrongAddress', fail(check, found, nextStep));
+  switch (state) {
+    case 'usable': {
+      const found = isName ? `${listen} is ${resolved}` : listen;
+      return mismatchOf(port) ?? pass(check, listen === told ? found : `${told}, listening on ${found}`);
+    }
+    case 'untried':
+      return (
+        mismatchOf(port) ?? unknown(check, `listening on ${listen} could not be tried`, 'See `ip address` on the host.')
+      );
+    case 'unresolved':
+      return refused(`The host cannot resolve its own name ${listen}, so a node cannot listen there`);
+    case 'local':
+      return refused(`${means}: a node would listen there, where no other host reaches it`);
+    case 'foreign':
+      return refused(
+        `${isName ? `${means}. ` : ''}No interface of the host has ${resolved}, so a node cannot listen there`,
+      );
+  }
+}
+
+/** A port that can be bound, but not for connections to the address that is told. */
+function mismatchOf({ check, who, told, listen, field }: Port): Finding | null {
+  const refused = (why: string, instead: string) =>
+    refusing(
+      'wrongAddress',
+      fail(
+        check,
+        `A node that listens on ${listen} ${why}, so ${who} would not reach it at ${told}`,
+        `Change the host's ${field} to ${instead}.`,
+      ),
+    );
+  if (listen === '0.0.0.0' && told.includes(':')) return refused('takes only IPv4', '::');
+  // Clients may come through a proxy on the host. Peers must connect directly.
+  if (who === 'peers' && isLoopback(listen) && !isLoopback(told))
+    return refused('is reached only from its own host', 'one of its interfaces');
+  return null;
+}
+
+function isLoopback(address: string): boolean {
+  return /^(127(\.\d+){3}|::1|localhost)$/.test(address);
+}
+
+export function peerNameFinding({ name, resolved }: BadName): Finding {
+  const found = resolved === null ? `The name ${name} is unknown there` : `The name ${name} is ${resolved} there`;
+  const nextStep = `Give it the right address in DNS or in /etc/hosts, or change the address of that host to an IP address.`;
+  return refusing('wrongAddress', fail(CHECK, `${found}, so the node cannot reach its peer`, nextStep));
+}

@@ -1,0 +1,31 @@
+/** Creates the results of checking a host. */
+import type { CheckFix, CheckItem } from '../../../../contract/checks.ts';
+import type { Failure } from '../../../../contract/model.ts';
+
+export interface Finding extends CheckItem {
+  /** The node cannot be installed as requested. `found` says why. */
+  readonly refusal?: Failure['kind'];
+}
+
+export function refusing(refusal: Failure['kind'], item: CheckItem): Finding {
+  return { ...item, refusal };
+}
+
+export function pass(check: string, found: string): CheckItem {
+  return { check, verdict: 'pass', found, nextStep: null, fix: null };
+}
+
+/** It works, but may cause problems. */
+export function warn(check: string, found: string, nextStep: string, fix: CheckFix | null = null): CheckItem {
+  return { check, verdict: 'warn', found, nextStep, fix };
+}
+
+/** No node should run there in this state. */
+export function fail(check: string, found: string, nextStep: string, fix: CheckFix | null = null): CheckItem {
+  return { check, verdict: 'fail', found, nextStep, fix };
+}
+
+/** The host gave no answer, or could not be asked. */
+export function unknown(check: string, found: string, nextStep: string | null): CheckItem {
+  return { check, verdict: 'unknown', found, nextStep, fix: null };
+}

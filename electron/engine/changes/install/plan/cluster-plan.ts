@@ -1,0 +1,207 @@
+/**
+ * Plans a new cluster and finds what prevents it, from known facts and without contacting the hosts. Used for the
+ * preview and, with new facts, for the creation itself.
+ */
+import { type ClusterSettings, metricsListenerOf } from '../../../../../cluster-node/contract/cluster-settings.ts';
+import { hostPlace } from '../../../../../cluster-node/contract/host-layout.ts';
+import { clientAddressOf, listenAddressesOf } from '../../../../../cluster-node/contract/node-addresses.ts';
+import { formatDuration, listed, roughly } from '../../../../../cluster-node/contract/wording.ts';
+import type { ClusterPlan } from '../../../../contract/clusters.ts';
+import { nodeAddressesOf } from '../../../../contract/host-network.ts';
+import type { HostView } from '../../../../contract/model.ts';
+import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
+import { emptySite } from '../../../monitoring/status/leader-site.ts';
+import { plannedSurvival, risksIn } from '../../../monitoring/status/survival.ts';
+import { type Advice, advice, joined, nextStepOf, objections } from '../../../state/failures/pure/advice.ts';
+import { addressFindings } from './address-fitness.ts';
+import { type FitnessInput, judgeFitness, NEEDED_FREE_BYTES, objectionsTo, WRONG_OFFSET_MS } from './fitness.ts';
+import { lifetimeFinding, rebootWarnings } from './lifetime-fitness.ts';
+
+/** The part of a plan that needs no look at the hosts' files. */
+export type JudgedPlan = Omit<ClusterPlan, 'hash' | 'hosts' | 'changes'>;
+
+export const DEFAULT_PEER_PORT = 2380;
+export const DEFAULT_CLIENT_PORT = 2379;
+
+export interface PlannedHost extends Pick<FitnessInput, 'memberPorts'> {
+  readonly view: HostView;
+  /** null: unknown. */
+  readonly place: {
+    readonly machineId: string | null;
+    readonly bootId: string | null;
+    readonly homeDevice: string;
+    readonly homeInode: string;
+  } | null;
+  /** null: the host has not described itself since the engine started. */
+  readonly gathered: Pick<
+    GatheredFacts,
+    'facts' | 'homeWritable' | 'homeDisk' | 'listeners' | 'life' | 'ownAddress' | 'ownClientAddress'
+  > | null;
+  readonly peerPort: number;
+  readonly clientPort: number;
+}
+
+export interface ClusterPlanInput {
+  readonly name: string;
+  readonly hosts: readonly PlannedHost[];
+  /** Names of existing clusters. */
+  readonly takenNames: readonly string[];
+  readonly place: 'home' | 'system';
+  readonly settings?: ClusterSettings;
+  readonly runtimeVersion: string;
+  readonly releaseVersion: string;
+}
+
+export function planCluster(input: ClusterPlanInput): JudgedPlan {
+  const members = input.hosts.map((host, at) => ({
+    hostId: host.view.hostId,
+    host: host.view.name,
+    nodeName: `node-${at + 1}`,
+    ...nodeAddressesOf(host.view),
+    peerPort: host.peerPort,
+    clientPort: host.clientPort,
+  }));
+  // Further problems would only be consequences of this one.
+  const twice = namedTwice(input);
+  if (twice.length > 0) return { name: input.name, members, puts: [], refusals: twice, warnings: [] };
+  const refusals = [...refusalsOfWhole(input), ...input.hosts.flatMap((host) => refusalsOfHost(host, input))];
+  const survival = plannedSurvival(input.hosts.map(({ view }) => view));
+  return {
+    name: input.name,
+    members,
+    puts: putsOf(input),
+    ...objections(refusals, [...warningsOf(input), ...risksIn(survival)]),
+    ...(survival.length > 0 && { survival }),
+  };
+}
+
+function namedTwice({ hosts }: ClusterPlanInput): string[] {
+  const names = hosts.map(({ view }) => view.name);
+  const repeated = new Set(names.filter((name, at) => names.indexOf(name) < at));
+  return [...repeated].map((name) => `${name} is named twice; a host carries one node of a cluster.`);
+}
+
+function putsOf(input: ClusterPlanInput): string[] {
+  const isHome = input.place === 'home';
+  const place = isHome ? hostPlace('home', '~') : hostPlace('system');
+  return input.hosts.flatMap((host, at) => [
+    `${host.view.name}: the Node ${input.runtimeVersion} runtime in ${place.runtime(input.runtimeVersion)}`,
+    `${host.view.name}: the node program ${input.releaseVersion} in ${place.release(input.releaseVersion)}`,
+    `${host.view.name}: node-${at + 1} with its configuration, certificates${isHome ? ', log and data' : ''} in ${place.nodesDir}/`,
+    `${host.view.name}: ${isHome ? 'one supervisor and one node process' : 'one systemd unit'}, listening on ${sayPorts(host)}${alsoListening(input, host)}`,
+    ...(isHome ? alsoLingering(host) : []),
+  ]);
+}
+
+function sayPorts({ view, peerPort, clientPort }: PlannedHost): string {
+  const node = nodeAddressesOf(view);
+  const { peer, client } = listenAddressesOf(node);
+  if (new Set([peer, client, node.address, clientAddressOf(node)]).size === 1)
+    return `${peer} ports ${peerPort} (peers) and ${clientPort} (clients)`;
+  const as = (told: string, listen: string) => (told === listen ? '' : `, who connect to ${told}`);
+  return `${peer} port ${peerPort} (peers${as(node.address, peer)}) and ${client} port ${clientPort} (clients${as(clientAddressOf(node), client)})`;
+}
+
+function alsoLingering({ view, gathered }: PlannedHost): string[] {
+  if (gathered === null || !['allowed', 'bySudo'].includes(gathered.life.lingering)) return [];
+  return [`${view.name}: lingering for ${gathered.facts.user}, so that the node outlives the logout and a reboot`];
+}
+
+function alsoListening({ settings }: ClusterPlanInput, { view }: PlannedHost): string {
+  const metrics = metricsListenerOf(settings, listenAddressesOf(nodeAddressesOf(view)).client);
+  return metrics === null ? '' : `, and on ${metrics.address} port ${metrics.port} (metrics, without certificates)`;
+}
+
+function refusalsOfWhole(input: ClusterPlanInput): string[] {
+  const refusals = emptySite(
+    input.settings?.leaderSite,
+    input.hosts.map(({ view }) => view),
+  );
+  if (input.takenNames.includes(input.name))
+    refusals.push(`A cluster named ${input.name} exists already; choose another name.`);
+  for (const [first, second] of pairs(input.hosts)) {
+    if (isSamePlace(first, second))
+      refusals.push(
+        `${first.view.name} and ${second.view.name} are the same machine and the same login: one failure would take both nodes. Remove one of them.`,
+      );
+  }
+  return refusals;
+}
+
+function refusalsOfHost(host: PlannedHost, input: ClusterPlanInput): Advice[] {
+  const { name, reachability } = host.view;
+  if (reachability.state !== 'reachable') {
+    const why = reachability.failure?.message ?? `it is ${reachability.state}`;
+    const next = reachability.failure ? nextStepOf(reachability.failure) : 'Check the host, then try again.';
+    return [joined([`${name} cannot be used now: ${why.replace(/\.$/, '')}.`, next])];
+  }
+  if (host.gathered === null) return [`${name} has not been checked yet; check it first.`];
+  return objectionsTo(name, [
+    ...judgeFitness(forNewNode(host, host.gathered, input.place)),
+    ...addressFindings(nodeAddressesOf(host.view), host.gathered),
+    ...(input.place === 'home' ? [lifetimeFinding(host.gathered, host.view.origin)] : []),
+  ]).refusals;
+}
+
+/** What a new node needs of the host, as far as its facts tell. */
+export function forNewNode(
+  { view, peerPort, clientPort, memberPorts }: PlannedHost,
+  gathered: NonNullable<PlannedHost['gathered']>,
+  place: FitnessInput['place'],
+): FitnessInput {
+  const home = { path: gathered.facts.home, disk: gathered.homeDisk, neededBytes: NEEDED_FREE_BYTES };
+  const programs = place === 'home' ? home : null;
+  const listen = listenAddressesOf(nodeAddressesOf(view));
+  return { place, gathered, programs, data: null, listen, ports: [peerPort, clientPort], memberPorts };
+}
+
+function warningsOf(input: ClusterPlanInput): Advice[] {
+  const warnings: Advice[] = [];
+  const size = input.hosts.length;
+  if (size < 3)
+    warnings.push(`With ${size === 1 ? 'one node' : 'two nodes'} the cluster tolerates no failure; use three or more.`);
+  else if (size % 2 === 0)
+    warnings.push(`${size} nodes tolerate no more failures than ${size - 1}; use an odd number.`);
+  for (const hosts of sharingMachineId(input.hosts).map((same) => same.map(({ view }) => view.name)))
+    warnings.push(
+      advice(
+        `${listed(hosts)} have the same machine id: they are one machine, or copies of one image. A check of the hosts shows how to give one a new id.`,
+        { kind: 'checkHosts', hosts },
+      ),
+    );
+  for (const { view } of input.hosts)
+    if (view.clockOffsetMs !== null && Math.abs(view.clockOffsetMs) >= WRONG_OFFSET_MS)
+      warnings.push(
+        `The clock of ${view.name} is ${formatDuration(roughly(Math.abs(view.clockOffsetMs)))} ${view.clockOffsetMs < 0 ? 'behind' : 'ahead of'} this computer's: the times in its log are wrong. Nodes still work. Set the clock and turn on time synchronisation.`,
+      );
+  return input.place === 'home' ? [...warnings, ...rebootWarnings(input.hosts)] : warnings;
+}
+
+/**
+ * Groups of hosts with the same machine id. Ignores lab hosts, which all have this computer's id, and equal places,
+ * which are refused anyway.
+ */
+function sharingMachineId(hosts: readonly PlannedHost[]): PlannedHost[][] {
+  const groups = new Map<string, PlannedHost[]>();
+  for (const host of hosts) {
+    const id = host.place?.machineId ?? null;
+    if (id !== null && host.view.origin !== 'lab') groups.set(id, [...(groups.get(id) ?? []), host]);
+  }
+  return [...groups.values()].filter(([first, ...others]) =>
+    others.some((other) => first !== undefined && !isSamePlace(first, other)),
+  );
+}
+
+/** True if machine id, boot id and home folder are equal. Copies of an image have different boot ids. */
+export function isSamePlace(first: PlannedHost, second: PlannedHost): boolean {
+  const [a, b] = [first.place, second.place];
+  if (a === null || b === null) return false;
+  const isSameHome = a.homeDevice === b.homeDevice && a.homeInode === b.homeInode;
+  const hasBoot = a.bootId !== null && b.bootId !== null;
+  const isSameKernel = hasBoot ? a.bootId === b.bootId : first.view.facts?.hostname === second.view.facts?.hostname;
+  return isSameHome && isSameKernel && a.machineId === b.machineId;
+}
+
+function* pairs<T>(items: readonly T[]): Generator<[T, T]> {
+  for (const [at, first] of items.entries()) for (const second of items.slice(at + 1)) yield [first, second];
+}

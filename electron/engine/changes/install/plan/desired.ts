@@ -1,0 +1,349 @@
+/** Lists everything that a host needs for one node, from the first folder to the running service. */
+import type { ClusterSettings } from '../../../../../cluster-node/contract/cluster-settings.ts';
+import type { Generation } from '../../../../../cluster-node/contract/generation.ts';
+import {
+  birthOf,
+  dataDirOn,
+  type HostPlace,
+  lingerFileOf,
+  lingerNoteIn,
+  nodeLayout,
+  SYSTEM_USER,
+  wantsOf,
+} from '../../../../../cluster-node/contract/host-layout.ts';
+import type { NodeAddresses } from '../../../../../cluster-node/contract/node-addresses.ts';
+import {
+  type MemberAddress,
+  type NodeConfig,
+  nodeConfigSchema,
+} from '../../../../../cluster-node/contract/node-config.ts';
+import { TRUST_FILE } from '../../../../../cluster-node/contract/trust.ts';
+import { type Labelled, labelOf } from '../../../../contract/labels.ts';
+import { backupSender } from './backup-sender.ts';
+import { drivesTimer } from './drives-timer.ts';
+import { equivalentContacts } from './former-contacts.ts';
+import type { Access, FileResource, Phase, Resource } from './resources.ts';
+import { storageReader } from './storage-reader.ts';
+import { unitOf } from './unit.ts';
+
+export interface DesiredInput {
+  readonly place: HostPlace;
+  readonly cluster: {
+    readonly clusterId: string;
+    readonly name: string;
+    readonly generation?: Generation | undefined;
+    readonly runtimeVersion: string;
+    readonly releaseVersion: string;
+    readonly heartbeatMs: number;
+    readonly electionTimeoutMs: number;
+    readonly settings?: ClusterSettings | undefined;
+  };
+  readonly host?: Labelled;
+  readonly member: MemberAddress & NodeAddresses;
+  /** The cluster's first voters. */
+  readonly members: readonly MemberAddress[];
+  /** For a node that was added later. null: a first member. */
+  readonly joined: { readonly contacts: readonly MemberAddress[] } | null;
+  /** Members whose address has changed since they joined, with the present one. */
+  readonly moved: readonly MemberAddress[];
+  /** The configuration file that the host has, and the cluster's present members. Missing: there is no file. */
+  readonly onHost?: { readonly config: string; readonly nodeIds: readonly string[] } | undefined;
+  /** The chosen data folder. null: the place's default. */
+  readonly dataFolder: string | null;
+  /** For the home place: the login's systemd starts the node with the host. */
+  readonly userUnit: boolean;
+  /** For that, the login has yet to be made to linger. This is done only for a node that is not on the host yet. */
+  readonly linger?: { readonly user: string; readonly bySudo: boolean } | undefined;
+  readonly shipped: Readonly<Record<'runtime' | 'release', { readonly digest: string; readonly bytes: number }>>;
+  /** Snapshot for a restored cluster. null: the cluster starts empty. */
+  readonly seed: SeedFile | null;
+  /** null: the keys are created when the plan is applied. */
+  readonly keys: NodeKeyFiles | null;
+  /** Text of the file of duties. Missing: the cluster has none. */
+  readonly duties?: string | undefined;
+  /** Do not start the node. */
+  readonly staysStopped?: boolean;
+  /** SHA-256 as lower-case hex. */
+  readonly digest: (text: string) => string;
+}
+
+export interface SeedFile {
+  readonly slot: number;
+  /** SHA-256 as lower-case hex. */
+  readonly sha256: string;
+  readonly bytes: number;
+  /** The nodes raise the revision by this amount. */
+  readonly revisionBump: number;
+  /** All first members have started with it. */
+  readonly isPlanted: boolean;
+}
+
+export interface NodeKeyFiles {
+  readonly authority: string;
+  readonly peer: { readonly certificate: string; readonly key: string };
+  readonly client: { readonly certificate: string; readonly key: string };
+  readonly trust?: string;
+}
+
+/** Folder of the node's data. */
+export function dataDirOf(input: Pick<DesiredInput, 'place' | 'member' | 'dataFolder'>): string {
+  const { place, member, dataFolder } = input;
+  return dataFolder === null ? place.node(member.nodeId).dataDir : dataDirOn(dataFolder, member.nodeId);
+}
+
+export function desiredOfHost(input: DesiredInput): Resource[] {
+  return input.place.name === 'home' ? homeResources(input) : systemResources(input);
+}
+
+const login = (mode: number): Access => ({ owner: null, group: null, mode });
+const root = (mode: number): Access => ({ owner: 'root', group: 'root', mode });
+/** Readable by the node's user, writable only by root. */
+const shared = (mode: number): Access => ({ owner: 'root', group: SYSTEM_USER, mode });
+const own = (mode: number): Access => ({ owner: SYSTEM_USER, group: SYSTEM_USER, mode });
+
+function homeResources(input: DesiredInput): Resource[] {
+  const { place, cluster, member } = input;
+  const node = place.node(member.nodeId);
+  const launch = { runtime: place.runtime(cluster.runtimeVersion), release: place.release(cluster.releaseVersion) };
+  const configuration = (path: string, access: Access): Resource => folder('Configuration', path, access);
+  return [
+    ...programs(input, login),
+    folder('Certificates', place.nodesDir, login(0o700)),
+    folder('Certificates', node.configDir, login(0o700)),
+    ...certificateResources(input),
+    ...dutiesResources(input),
+    ...dataFolders(input, login),
+    configuration(`${node.configDir}/log`, login(0o700)),
+    configuration(node.runDir, login(0o700)),
+    ...seed(input, login(0o600)),
+    ...setAside(input),
+    file(input, { path: `${node.configDir}/${nodeLayout.launch}`, access: login(0o600), content: json(launch) }),
+    ...(wantsUnit(input) ? [...linger(input), ...versionLinks(input), ...unit(input, login(0o644))] : []),
+    // The configuration is written last, so a folder that has one is complete.
+    file(input, { path: node.config, access: login(0o600), content: configTextOf(input) }),
+    ...service(input),
+  ];
+}
+
+function systemResources(input: DesiredInput): Resource[] {
+  const { place, member } = input;
+  const node = place.node(member.nodeId);
+  const [, etc = '', state = ''] = place.roots;
+  return [
+    { phase: 'System user', kind: 'user', name: SYSTEM_USER, home: state },
+    ...programs(input, root),
+    folder('Certificates', etc, root(0o755)),
+    folder('Certificates', place.nodesDir, root(0o755)),
+    folder('Certificates', node.configDir, shared(0o750)),
+    ...certificateResources(input),
+    ...dutiesResources(input),
+    folder('Configuration', state, root(0o755)),
+    folder('Configuration', node.stateDir, own(0o700)),
+    ...dataFolders(input, own),
+    // Belongs to root, but is in a folder of the node, which reads and deletes it.
+    ...seed(input, root(0o644)),
+    ...setAside(input),
+    folder('Configuration', parentOf(node.versionLinks.dir), root(0o755)),
+    folder('Configuration', node.versionLinks.dir, root(0o755)),
+    ...versionLinks(input),
+    file(input, { path: node.config, access: shared(0o640), content: configTextOf(input) }),
+    folder('Configuration', parentOf(wantsOf(node.unit)), root(0o755)),
+    ...unit(input, root(0o644)),
+    ...backupSender(member.nodeId, node, input.digest),
+    ...storageReader(member.nodeId, node, input.digest),
+    ...drivesTimer(member.nodeId, node, input.digest),
+    ...service(input),
+  ];
+}
+
+/** A node that is installed waits until its login lingers. Otherwise its cluster would have changes that may never succeed. */
+function wantsUnit(input: DesiredInput): boolean {
+  return input.userUnit && (input.linger === undefined || input.onHost === undefined);
+}
+
+function linger({ place, linger: wanted }: DesiredInput): Resource[] {
+  if (wanted === undefined) return [];
+  return [
+    { phase: 'Configuration', kind: 'linger', path: lingerFileOf(wanted.user), note: lingerNoteIn(place), ...wanted },
+  ];
+}
+
+function versionLinks({ place, cluster, member }: DesiredInput): Resource[] {
+  const { runtime, release } = place.node(member.nodeId).versionLinks;
+  return [
+    link(runtime, parentOf(place.runtime(cluster.runtimeVersion))),
+    link(release, parentOf(place.release(cluster.releaseVersion))),
+  ];
+}
+
+/** The unit, and the link that starts it with the host. */
+function unit(input: DesiredInput, access: Access): Resource[] {
+  const { place, cluster, member } = input;
+  const { nodeId, name: nodeName, peerPort, clientPort } = member;
+  const node = place.node(nodeId);
+  const names = { nodeId, nodeName, clusterName: cluster.name };
+  const content = unitOf({ ...names, place: node, dataDir: dataDirOf(input), peerPort, clientPort });
+  return [file(input, { path: node.unit.path, access, content }), link(wantsOf(node.unit), node.unit.path)];
+}
+
+/** The two large files, each in the folder of its version. */
+function programs({ place, cluster, shipped }: DesiredInput, access: (mode: number) => Access): Resource[] {
+  const [top = ''] = place.roots;
+  const mode = place.name === 'home' ? 0o700 : 0o755;
+  const one = (phase: Phase, source: 'runtime' | 'release', path: string, fileMode: number): Resource[] => [
+    folder(phase, parentOf(parentOf(path)), access(mode)),
+    folder(phase, parentOf(path), access(mode)),
+    { phase, kind: 'shipped', path, access: access(fileMode), source, ...shipped[source] },
+  ];
+  return [
+    folder('Runtime', top, access(mode)),
+    ...one('Runtime', 'runtime', place.runtime(cluster.runtimeVersion), 0o755),
+    ...one('Node program', 'release', place.release(cluster.releaseVersion), 0o644),
+  ];
+}
+
+/** The node's folder `tls` with its files. */
+export function certificateResources(input: Pick<DesiredInput, 'place' | 'member' | 'keys' | 'digest'>): Resource[] {
+  const [ofFolder, access] =
+    input.place.name === 'home' ? [login(0o700), login(0o600)] : [shared(0o750), shared(0o640)];
+  const { tlsDir } = input.place.node(input.member.nodeId);
+  const { keys } = input;
+  const one = (name: string, content: string | null): FileResource => ({
+    ...file(input, { path: `${tlsDir}/${name}`, access, content }),
+    phase: 'Certificates',
+    secret: true,
+    needsNoRestart: true,
+  });
+  return [
+    folder('Certificates', tlsDir, ofFolder),
+    ...(keys?.trust === undefined ? [] : [one(TRUST_FILE, keys.trust)]),
+    one('ca.pem', keys?.authority ?? null),
+    one('peer.pem', keys?.peer.certificate ?? null),
+    one('peer.key', keys?.peer.key ?? null),
+    one('client.pem', keys?.client.certificate ?? null),
+    one('client.key', keys?.client.key ?? null),
+  ];
+}
+
+export function dutiesResources(input: Pick<DesiredInput, 'place' | 'member' | 'duties' | 'digest'>): Resource[] {
+  const { place, member, duties: content } = input;
+  if (content === undefined) return [];
+  const path = `${place.node(member.nodeId).configDir}/${nodeLayout.duties}`;
+  const access = place.name === 'home' ? login(0o600) : shared(0o640);
+  return [{ ...file(input, { path, access, content }), secret: true, needsNoRestart: true }];
+}
+
+/** Only needed until the node has run once. */
+function seed({ place, member, seed: wanted, cluster }: DesiredInput, access: Access): Resource[] {
+  if (wanted === null || wanted.isPlanted) return [];
+  const birth = birthOf(place.node(member.nodeId), cluster.generation?.number ?? 1);
+  const { sha256: digest, bytes } = wanted;
+  const path = seedPath(place, member.nodeId);
+  return [{ phase: 'Configuration', kind: 'shipped', path, access, source: 'seed', digest, bytes, until: birth }];
+}
+
+/** Follows the seed and precedes the configuration, so that a node has its old data or all that it needs for the new. */
+function setAside(input: DesiredInput): Resource[] {
+  const { place, member, joined, cluster } = input;
+  if (cluster.generation === undefined || joined !== null) return [];
+  const node = place.node(member.nodeId);
+  return [
+    { phase: 'Configuration', kind: 'setAside', path: dataDirOf(input), node, generation: cluster.generation.number },
+  ];
+}
+
+export function seedPath(place: HostPlace, nodeId: string): string {
+  return `${place.node(nodeId).stateDir}/seed.snapshot`;
+}
+
+function dataFolders(input: DesiredInput, access: (mode: number) => Access): Resource[] {
+  const { dataFolder, member, place } = input;
+  if (dataFolder === null) return [folder('Configuration', place.node(member.nodeId).dataDir, access(0o700))];
+  const dataDir = dataDirOn(dataFolder, member.nodeId);
+  const shell = place.name === 'home' ? login(0o700) : root(0o755);
+  return [
+    folder('Configuration', parentOf(parentOf(dataDir)), shell),
+    folder('Configuration', parentOf(dataDir), access(0o700)),
+    folder('Configuration', dataDir, access(0o700)),
+  ];
+}
+
+function configTextOf(input: DesiredInput): string {
+  const config = nodeConfigOf(input);
+  if (input.onHost === undefined) return json(config);
+  const { config: text, nodeIds } = input.onHost;
+  const contacts = equivalentContacts(text, { wanted: config.contacts, nodeIds });
+  return contacts !== null && json({ ...config, contacts }) === text ? text : json(config);
+}
+
+function nodeConfigOf(input: DesiredInput): NodeConfig {
+  const { place, cluster, member, members, joined, moved } = input;
+  const hasMoved = ({ nodeId }: MemberAddress) => moved.some((one) => one.nodeId === nodeId);
+  const contacts = [...(joined?.contacts ?? []).filter((one) => !hasMoved(one)), ...moved];
+  const node = place.node(member.nodeId);
+  const below = (path: string) =>
+    path.startsWith(`${node.configDir}/`) ? path.slice(node.configDir.length + 1) : path;
+  const tls = (name: string) => below(`${node.tlsDir}/${name}`);
+  const site = labelOf(input.host ?? {}, 'site');
+  return nodeConfigSchema.parse({
+    formatVersion: 1,
+    clusterId: cluster.clusterId,
+    clusterName: cluster.name,
+    ...(cluster.generation && { generation: cluster.generation }),
+    nodeId: member.nodeId,
+    members,
+    ...(joined && { joining: member }),
+    contacts,
+    listenPeer: member.listenPeer,
+    listenClient: member.listenClient,
+    dataDir: below(dataDirOf(input)),
+    birthFile: below(birthOf(node, cluster.generation?.number ?? 1)),
+    adminSocket: below(node.adminSocket),
+    ...(input.seed && {
+      seed: {
+        file: below(seedPath(place, member.nodeId)),
+        slot: input.seed.slot,
+        sha256: input.seed.sha256,
+        ...(input.seed.revisionBump > 0 && { revisionBump: input.seed.revisionBump }),
+      },
+    }),
+    tls: {
+      ca: tls('ca.pem'),
+      peerCert: tls('peer.pem'),
+      peerKey: tls('peer.key'),
+      client: { ca: tls('ca.pem'), cert: tls('client.pem'), key: tls('client.key') },
+    },
+    heartbeatMs: cluster.heartbeatMs,
+    electionTimeoutMs: cluster.electionTimeoutMs,
+    ...cluster.settings,
+    ...(site !== undefined && site === cluster.settings?.leaderSite && { isInLeaderSite: true }),
+  });
+}
+
+function file(
+  { digest }: Pick<DesiredInput, 'digest'>,
+  { path, access, content }: { path: string; access: Access; content: string | null },
+): FileResource {
+  const known = content === null ? null : digest(content);
+  return { phase: 'Configuration', kind: 'file', path, access, content, digest: known, secret: false };
+}
+
+function folder(phase: Phase, path: string, access: Access): Resource {
+  return { phase, kind: 'folder', path, access };
+}
+
+function link(path: string, to: string): Resource {
+  return { phase: 'Configuration', kind: 'link', path, to };
+}
+
+function service({ member: { nodeId, name }, staysStopped }: DesiredInput): Resource[] {
+  return staysStopped ? [] : [{ phase: 'Start node', kind: 'service', nodeId, name }];
+}
+
+function json(value: unknown): string {
+  return `${JSON.stringify(value, null, 2)}\n`;
+}
+
+function parentOf(path: string): string {
+  return path.slice(0, path.lastIndexOf('/')) || '/';
+}

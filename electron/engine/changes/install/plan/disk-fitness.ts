@@ -1,0 +1,79 @@
+/** Judges the file system of a folder that a node needs. */
+import { formatBytes } from '../../../../../cluster-node/contract/wording.ts';
+import type { Disk } from '../../../hosts/registry/disk.ts';
+import { type Finding, fail, pass, refusing, unknown, warn } from './check-item.ts';
+
+export interface Folder {
+  readonly path: string;
+  /** null: unknown. */
+  readonly disk: Disk | null;
+  /** 0: nothing is to be written there. */
+  readonly neededBytes: number;
+}
+
+/** With less free space, log and snapshots may fill the disk within days. */
+const COMFORTABLE_FREE_BYTES = 8 * 2 ** 30;
+const FEW_INODES = 10_000;
+/** Newer kernels show an ext4 file system that stopped after an error as emergency_ro or shutdown. */
+const READ_ONLY = new Set(['ro', 'emergency_ro', 'shutdown']);
+const REMOTE = /^(nfs|cifs|smb|9p|ceph|afs|gluster|fuse\.(sshfs|glusterfs|ceph))/;
+const slowSyncs: Readonly<Record<string, string>> = {
+  ext3: 'syncs flush the whole journal',
+  btrfs: 'copy-on-write',
+  zfs: 'syncs go through its intent log',
+};
+
+export function diskFindings({ path, disk, neededBytes }: Folder): Finding[] {
+  if (neededBytes === 0) return [];
+  if (disk !== null)
+    return [fileSystemFinding(path, disk), spaceFinding({ path, neededBytes }, disk), inodesFinding(path, disk)];
+  return ['file system', 'free space', 'inodes'].map((check) =>
+    unknown(check, 'not reported', `See \`df -T ${path}\` on the host.`),
+  );
+}
+
+/** Whether it takes writes, and syncs them reliably, as the log needs it. */
+function fileSystemFinding(path: string, { type, mountPoint, options }: Disk): Finding {
+  const check = 'file system';
+  if (type === null) return unknown(check, 'not reported', `See \`df -T ${path}\` on the host.`);
+  if (options.some((option) => READ_ONLY.has(option))) {
+    const nextStep = 'A disk with errors is remounted read-only: see `dmesg`, repair it and mount it again.';
+    return refusing('readOnly', fail(check, `${path} is on a file system that is mounted read-only`, nextStep));
+  }
+  const found = `${type} at ${mountPoint}`;
+  if (type === 'ext4' || type === 'xfs') return pass(check, found);
+  if (type === 'tmpfs' || type === 'ramfs')
+    return fail(check, `${found}: in memory, lost at a reboot`, 'Choose a folder on a disk.');
+  if (REMOTE.test(type)) {
+    const why = 'on the network: a sync may not be durable, and a network outage blocks the log';
+    return fail(check, `${found}: ${why}`, 'Choose a folder on a local disk.');
+  }
+  if (type === 'overlay')
+    return warn(
+      check,
+      `${found}: a container layer, deleted with the container`,
+      'Choose a folder on a separate disk.',
+    );
+  return warn(check, `${found}: ${slowSyncs[type] ?? 'not known to Synod'}`, 'Prefer ext4 or xfs.');
+}
+
+function spaceFinding({ path, neededBytes }: Omit<Folder, 'disk'>, { freeBytes, totalBytes }: Disk): Finding {
+  const check = 'free space';
+  if (freeBytes < neededBytes) {
+    const found = `${path} has ${formatBytes(freeBytes)} free; ${formatBytes(neededBytes)} are needed`;
+    return refusing('noSpace', fail(check, found, 'Free space on that file system (`df -h` shows it).'));
+  }
+  const found = `${formatBytes(freeBytes)} (${Math.round((100 * freeBytes) / totalBytes)} %) in ${path}`;
+  const more = `Enough to start with; ${formatBytes(COMFORTABLE_FREE_BYTES)} would leave room for the log and snapshots.`;
+  return freeBytes < COMFORTABLE_FREE_BYTES ? warn(check, found, more) : pass(check, found);
+}
+
+function inodesFinding(path: string, { freeInodes, type }: Disk): Finding {
+  const check = 'inodes';
+  const nextStep = 'Remove files that nobody needs.';
+  if (freeInodes === 0 && ['ext4', 'ext3', 'xfs'].includes(type ?? ''))
+    return refusing('noSpace', fail(check, `No file can be created in ${path}: no inode is free`, nextStep));
+  // btrfs and others report 0.
+  if (freeInodes === null || freeInodes === 0) return pass(check, 'not counted by this file system');
+  return freeInodes < FEW_INODES ? warn(check, `${freeInodes} free`, nextStep) : pass(check, `${freeInodes} free`);
+}

@@ -1,0 +1,74 @@
+/** The timer that reads SMART as root for a node in the system place, which may not open any device itself. */
+import {
+  drivesTimerOf,
+  hostPlace,
+  type NodePlace,
+  SYSTEM_USER,
+} from '../../../../../cluster-node/contract/host-layout.ts';
+import { DRIVES_EVERY_MS } from '../../../../../cluster-node/contract/host-report.ts';
+import type { Resource } from './resources.ts';
+import { enabledUnits, noUnitFiles, programOf, unitText } from './unit.ts';
+
+export function drivesTimer(nodeId: string, node: NodePlace, digest: (text: string) => string): Resource[] {
+  const { timer, service } = drivesTimerOf(nodeId);
+  const texts = { [service.path]: serviceText(nodeId, node), [timer.path]: timerText(nodeId) };
+  return [...enabledUnits(timer, texts, digest), { phase: 'Configuration', kind: 'timer', name: timer.name }];
+}
+
+export function noDrivesTimer(nodeId: string): Resource[] {
+  const { timer, service, folder } = drivesTimerOf(nodeId);
+  return [
+    { phase: 'Stop node', kind: 'noTimer', name: timer.name, service: service.name },
+    ...noUnitFiles(timer, service),
+    // The host is examined again before this phase. Until the timer has stopped, it may create the folder.
+    { phase: 'Remove programs', kind: 'noTree', path: folder },
+  ];
+}
+
+function timerText(nodeId: string): string {
+  return unitText({
+    Unit: [['Description', `Regular reading of SMART for the Synod node ${nodeId}`]],
+    Timer: [
+      ['OnActiveSec', '5'],
+      ['OnUnitActiveSec', String(DRIVES_EVERY_MS / 1000)],
+      ['AccuracySec', '5'],
+    ],
+    Install: [['WantedBy', 'multi-user.target']],
+  });
+}
+
+/** PrivateDevices and ProtectClock cannot be used: both take the drives away. */
+function serviceText(nodeId: string, node: NodePlace): string {
+  const { name, reading } = drivesTimerOf(nodeId);
+  return unitText({
+    Unit: [
+      ['Description', `Reading of SMART for the Synod node ${nodeId}`],
+      // A console of an earlier release removes the node and leaves this unit.
+      ['ConditionPathExists', node.config],
+    ],
+    Service: [
+      ['Type', 'oneshot'],
+      ['ExecStart', `${programOf(node)} drives ${reading}`],
+      // After a rollback, the program may not know this command.
+      ['SuccessExitStatus', '2'],
+      ['TimeoutStartSec', '180'],
+      ['TimeoutStopSec', '5'],
+      ['Nice', '10'],
+      ['Group', SYSTEM_USER],
+      ['UMask', '0027'],
+      ['RuntimeDirectory', name],
+      ['RuntimeDirectoryMode', '0750'],
+      ['RuntimeDirectoryPreserve', 'yes'],
+      // For commands to ATA and SCSI, for those to NVMe, and for the device files of RAID controllers.
+      ['CapabilityBoundingSet', 'CAP_SYS_RAWIO CAP_SYS_ADMIN CAP_MKNOD'],
+      ['NoNewPrivileges', 'yes'],
+      ['ProtectSystem', 'strict'],
+      ['ProtectHome', 'yes'],
+      ['InaccessiblePaths', hostPlace('system').nodesDir],
+      ['RestrictAddressFamilies', 'AF_UNIX'],
+      ['RestrictNamespaces', 'yes'],
+      ['SystemCallFilter', '@system-service'],
+      ['SystemCallErrorNumber', 'EPERM'],
+    ],
+  });
+}

@@ -1,0 +1,128 @@
+/**
+ * Judges whether a host can run a node: platform, rights, disks and ports. A check of hosts lists all findings. A plan
+ * is refused by those with a `refusal`, and warns of the others that fail.
+ */
+import { isWildcard } from '../../../../../cluster-node/contract/node-addresses.ts';
+import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import type { HostFacts } from '../../../../contract/model.ts';
+import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
+import { type Advice, advice, remediesOf, textOf } from '../../../state/failures/pure/advice.ts';
+import { type Finding, fail, pass, refusing, unknown, warn } from './check-item.ts';
+import { diskFindings, type Folder } from './disk-fitness.ts';
+import { OLDEST_GLIBC, runsRuntime, runtimeArchitectures } from './platform.ts';
+
+/** Space for the runtime (about 120 MB), the release and the beginning of the log. */
+export const NEEDED_FREE_BYTES = 512 * 2 ** 20;
+/** Space for two log segments and a snapshot. */
+export const NEEDED_FOR_DATA_BYTES = 48 * 2 ** 20;
+/** From this offset of a host's clock on, timelines are wrong, and new certificates are not valid yet. */
+export const WRONG_OFFSET_MS = 10_000;
+
+export interface FitnessInput {
+  readonly place: 'home' | 'system';
+  readonly gathered: Pick<GatheredFacts, 'facts' | 'homeWritable' | 'listeners'>;
+  /** Holds the programs, and also the data if `data` is null. null: not examined yet. */
+  readonly programs: Folder | null;
+  /** The folder that was chosen for the data. */
+  readonly data: (Folder & { readonly exists: boolean }) | null;
+  /** Where the node listens. */
+  readonly listen: { readonly peer: string; readonly client: string };
+  /** For peers and for clients. Empty: the node listens on them already. */
+  readonly ports: readonly number[];
+  /** Ports of other clusters' members at the same address. */
+  readonly memberPorts: readonly { readonly port: number; readonly cluster: string }[];
+  /** How the node can get other ports, as the end of a sentence. */
+  readonly otherPorts?: Advice;
+}
+
+export function judgeFitness(input: FitnessInput): Finding[] {
+  const { gathered, programs, data, ports } = input;
+  const withData = data ?? programs;
+  const missing = `There is no folder ${data?.path} for the data`;
+  const make = 'Correct the path, mount the disk there or make the folder.';
+  return [
+    ...platformFindings(gathered.facts),
+    placeFinding(input),
+    ...(data?.exists === false ? [refusing('noFolder', warn('data folder', missing, make))] : []),
+    ...(withData === null ? [] : diskFindings(withData)),
+    ...[...new Set(ports)].map((port) => portFinding(port, input)),
+  ];
+}
+
+/** For a plan: why the host is refused, and what a check of it would fail. */
+export function objectionsTo(host: string, findings: readonly Finding[]): Record<'refusals' | 'warnings', Advice[]> {
+  const say = ({ found, nextStep, remedies = [] }: Finding) => advice(`${host}: ${found}. ${nextStep}`, ...remedies);
+  return {
+    refusals: findings.filter(({ refusal }) => refusal !== undefined).map(say),
+    warnings: findings.filter(({ refusal, verdict }) => refusal === undefined && verdict === 'fail').map(say),
+  };
+}
+
+/** Whether the runtime that Synod installs can run there. */
+function platformFindings({ architecture, kernel, libc }: HostFacts): Finding[] {
+  const judged = (check: string, found: string, needed: string | null) =>
+    needed === null
+      ? pass(check, found)
+      : refusing('wrongArchitecture', fail(check, found, `Use a host with ${needed}.`));
+  const isKnown = kernel.startsWith('Linux') && architecture in runtimeArchitectures;
+  const linux = `Linux on ${listed([...new Set(Object.values(runtimeArchitectures))], 'or')}`;
+  const glibc = `glibc ${OLDEST_GLIBC} or later`;
+  return [
+    judged('architecture', `${kernel}, ${architecture}`, isKnown ? null : linux),
+    libc === null
+      ? unknown('C library', 'not reported', `Make sure it has ${glibc}.`)
+      : judged('C library', libc, runsRuntime(libc) ? null : glibc),
+  ];
+}
+
+/** Whether the programs can be installed and run in the place. */
+function placeFinding({ place, gathered, programs, data }: FitnessInput): Finding {
+  const { home, user, serviceManager } = gathered.facts;
+  const check = place === 'home' ? 'home folder' : 'system folders';
+  if (place === 'system' && serviceManager !== 'systemd') {
+    const found = 'systemd does not run there, and the system place needs it';
+    return refusing('noServiceManager', fail(check, found, 'Use the home place, which has a supervisor of its own.'));
+  }
+  if (place === 'home' && !gathered.homeWritable) {
+    const nextStep = `Give ${user} the right to write there (see \`ls -ld ${home}\` and \`mount\`), or log in as another user.`;
+    return refusing('noRights', fail(check, `${user} cannot write to ${home}`, nextStep));
+  }
+  if (programs?.disk?.options.includes('noexec') && programs.neededBytes > 0) {
+    const found = `Programs may not be run from ${programs.path}: its file system is mounted noexec`;
+    return refusing('noexec', fail(check, found, 'Remount it with exec, or use the other place.'));
+  }
+  const refused = programs && data && diskFindings(programs).find(({ refusal }) => refusal !== undefined);
+  return refused ? { ...refused, check } : pass(check, `${programs?.path ?? 'it'} is writable`);
+}
+
+/** A port that cannot be used refuses the node, but does not make the host unfit: other ports may be given. */
+function portFinding(port: number, input: FitnessInput): Finding {
+  const { place, gathered, listen, ports, memberPorts, otherPorts = 'give other ports' } = input;
+  const address = port === ports[0] ? listen.peer : listen.client;
+  const check = `port ${port}`;
+  const refused = (found: string, nextStep: string) => refusing('portInUse', warn(check, found, nextStep));
+  if (ports[0] === ports[1]) return refused(`Peers and clients cannot share port ${port}`, 'Give two different ports.');
+  const cluster = memberPorts.find((one) => one.port === port)?.cluster;
+  if (cluster !== undefined)
+    return {
+      ...refused(`Port ${port} belongs to the cluster ${cluster}`, 'Another node needs other ports.'),
+      verdict: 'pass',
+    };
+  if (gathered.listeners.some((one) => one.port === port && overlaps(one.address, address))) {
+    const nextStep = `See what it is (\`ss -ltnp 'sport = :${port}'\` on the host) and stop it, or ${textOf(otherPorts)}.`;
+    return {
+      ...refused(`Something else listens on port ${port} of ${address}`, nextStep),
+      ...remediesOf([otherPorts]),
+    };
+  }
+  // In the system place, the unit gives the node this right.
+  if (place === 'home' && port < 1024 && gathered.facts.privilege !== 'root')
+    return refused(`Only root may listen on port ${port}`, 'Give a port from 1024 up, or use the system place.');
+  return pass(check, 'free');
+}
+
+/** True if a listener at `listening` prevents a node from using `wanted`. Host names count as overlapping. */
+export function overlaps(listening: string, wanted: string): boolean {
+  const isPlainAddress = /^[\d.]+$/.test(wanted);
+  return isWildcard(listening) || isWildcard(wanted) || !isPlainAddress || listening === wanted;
+}

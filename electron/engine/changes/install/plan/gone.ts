@@ -1,0 +1,205 @@
+/**
+ * Lists everything to remove from a host when a node leaves it: the node with its data, and with the last node also
+ * the programs, folders and user. Files of other nodes stay.
+ */
+import {
+  backupSenderOf,
+  dataDirOn,
+  type HostPlace,
+  lingerNoteIn,
+  nodeLayout,
+  packetFaultsOf,
+  SYSTEM_USER,
+  storageReaderOf,
+  wantsOf,
+} from '../../../../../cluster-node/contract/host-layout.ts';
+import { noDrivesTimer } from './drives-timer.ts';
+import type { ObservedHost } from './observed-host.ts';
+import type { Phase, Resource } from './resources.ts';
+import { noSocketService } from './socket-service.ts';
+
+export interface GoneInput {
+  readonly place: HostPlace;
+  readonly nodeId: string;
+  readonly clusterId: string;
+  /** The node's chosen data folders, including those of an unfinished move. */
+  readonly dataFolders: readonly string[];
+  /** The host will have another node of this cluster, so its record and lock stay. */
+  readonly isClusterStaying: boolean;
+  /** Versions that other nodes on this host use or will use, as far as this console knows. */
+  readonly keepVersions: readonly string[];
+  /** Folders that existed before Synod. They are never deleted. */
+  readonly kept: ReadonlySet<string>;
+  /** null: the host was not examined yet. Then only lists the node's own files. */
+  readonly observed: ObservedHost | null;
+}
+
+export function goneFromHost(input: GoneInput): Resource[] {
+  const { observed } = input;
+  return [...service(input), ...data(input), ...(observed ? [...checks(observed), ...programs(input, observed)] : [])];
+}
+
+/** Files of disk checks that were interrupted by a power failure or a lost connection. */
+function checks(observed: ObservedHost): Resource[] {
+  return [...observed.entries.keys()]
+    .filter((path) => /^\.synod-check-\w{8}$/.test(nameOf(path)))
+    .map((path) => ({ phase: 'Remove data', kind: 'noFile', path }));
+}
+
+function service({ place, nodeId, kept }: GoneInput): Resource[] {
+  const { unit } = place.node(nodeId);
+  const folder = parentOf(unit.path);
+  const wants = wantsOf(unit);
+  const files = [wants, `${wants}.synod-new`, unit.path, `${unit.path}.synod-new`];
+  const ours = unit.scope === 'system' ? [parentOf(wants)] : [parentOf(wants), ...ancestors(folder, 3)];
+  return [
+    { phase: 'Stop node', kind: 'noService', nodeId, unit },
+    ...(place.name === 'system'
+      ? [
+          ...noDrivesTimer(nodeId),
+          ...[backupSenderOf(nodeId), storageReaderOf(nodeId)].flatMap(noSocketService),
+          noPacketFaults(nodeId),
+        ]
+      : []),
+    ...files.map((path): Resource => ({ phase: 'Remove data', kind: 'noFile', path })),
+    ...ours.filter((path) => !kept.has(path)).map((path) => emptyFolder('Remove data', path)),
+  ];
+}
+
+/** The folder and its parents, innermost first, `count` in total. */
+function ancestors(folder: string, count: number): string[] {
+  return count === 0 ? [] : [folder, ...ancestors(parentOf(folder), count - 1)];
+}
+
+function data({ place, nodeId, clusterId, isClusterStaying, dataFolders }: GoneInput): Resource[] {
+  const node = place.node(nodeId);
+  const trees = new Set([node.configDir, node.stateDir, node.runDir]);
+  if (place.name === 'system') trees.add(node.versionLinks.dir);
+  const ofCluster = isClusterStaying ? [] : [place.clusterRecord(clusterId), place.operationLock(clusterId)];
+  const inside = [...trees].filter((path) => ![...trees].some((other) => path.startsWith(`${other}/`)));
+  return [
+    ...inside.map((path): Resource => ({ phase: 'Remove data', kind: 'noTree', path })),
+    { phase: 'Remove data', kind: 'noTree', path: `${place.nodesDir}/.removing-${nodeId}` },
+    ...ofCluster.flatMap((path): Resource[] => [
+      { phase: 'Remove data', kind: 'noFile', path },
+      { phase: 'Remove data', kind: 'noFile', path: `${path}.synod-new` },
+    ]),
+    ...dataFolders.flatMap((chosen): Resource[] => {
+      const path = nodeFolderOn(chosen, nodeId);
+      return [{ phase: 'Remove data', kind: 'noTree', path }, emptyFolder('Remove data', parentOf(path))];
+    }),
+  ];
+}
+
+/** Folder that contains the data, and remains of an interrupted move. */
+export function nodeFolderOn(dataFolder: string, nodeId: string): string {
+  return parentOf(dataDirOn(dataFolder, nodeId));
+}
+
+function programs(input: GoneInput, observed: ObservedHost): Resource[] {
+  const { place, nodeId } = input;
+  if (othersAreAtWork(input, observed)) return [];
+  const used = usedVersions(input, observed);
+  const families = [parentOf(parentOf(place.runtime('v'))), parentOf(parentOf(place.release('v')))];
+  const files = [nameOf(place.runtime('v')), nameOf(place.release('v'))];
+  const versions = families.flatMap((family, at) =>
+    childrenOf(family, observed)
+      .filter((folder) => !used.has(nameOf(folder)) && observed.entries.get(folder)?.type === 'folder')
+      .flatMap((folder): Resource[] => [
+        ...childrenOf(folder, observed)
+          .filter((path) => nameOf(path) === files[at] || nameOf(path).startsWith(`${files[at]}.part`))
+          .map((path): Resource => ({ phase: 'Remove programs', kind: 'noFile', path })),
+        emptyFolder('Remove programs', folder),
+      ]),
+  );
+  const record = parentOf(place.clusterRecord('c'));
+  const lock = parentOf(place.operationLock('c'));
+  const folders = new Set([
+    ...families,
+    place.nodesDir,
+    parentOf(place.node(nodeId).versionLinks.dir),
+    record,
+    lock,
+    ...place.roots,
+  ]);
+  const inside = [...folders].filter((path) =>
+    place.roots.some((root) => path === root || path.startsWith(`${root}/`)),
+  );
+  return [
+    ...versions,
+    ...(place.name === 'home' && isAlone(input, observed)
+      ? [{ phase: 'Remove programs', kind: 'noLinger', path: lingerNoteIn(place), user: observed.login } as const]
+      : []),
+    ...inside.toSorted((a, b) => b.length - a.length).map((path) => emptyFolder('Remove programs', path)),
+    ...(place.name === 'system' && isAlone(input, observed)
+      ? [{ phase: 'Remove programs', kind: 'noUser', name: SYSTEM_USER } as const]
+      : []),
+  ];
+}
+
+/** Folders of other nodes in this place. */
+function otherNodes({ place, nodeId }: GoneInput, observed: ObservedHost): string[] {
+  return childrenOf(place.nodesDir, observed)
+    .map(nameOf)
+    .filter((name) => /^n-[a-z0-9]{8}$/.test(name) && name !== nodeId);
+}
+
+/**
+ * True if another cluster is being changed on this host, perhaps by another console. It may need any of the programs.
+ */
+function othersAreAtWork({ place, clusterId }: GoneInput, observed: ObservedHost): boolean {
+  const own = place.operationLock(clusterId);
+  return childrenOf(parentOf(own), observed).some((path) => path.endsWith('.json') && path !== own);
+}
+
+/** True if no other node on this host needs files of Synod. */
+export function isAlone(input: GoneInput, observed: ObservedHost): boolean {
+  const hasOthers = otherNodes(input, observed).length > 0 || input.keepVersions.length > 0;
+  return !hasOthers && !othersAreAtWork(input, observed);
+}
+
+function usedVersions(input: GoneInput, observed: ObservedHost): Set<string> {
+  const { place, keepVersions } = input;
+  const told = otherNodes(input, observed).flatMap((other) => {
+    const { configDir, versionLinks } = place.node(other);
+    const launch = observed.contents.get(`${configDir}/${nodeLayout.launch}`) ?? '';
+    const links = [versionLinks.runtime, versionLinks.release].map((link) => observed.links.get(link) ?? '');
+    return [...[...launch.matchAll(/\/([^/"]+)\/[^/"]+"/g)].map((found) => found[1] ?? ''), ...links.map(nameOf)];
+  });
+  return new Set([...keepVersions, ...told]);
+}
+
+/** Paths that should be gone but still exist. */
+export function residueIn(input: GoneInput, observed: ObservedHost): string[] {
+  const { place, nodeId, dataFolders } = input;
+  const own = isAlone(input, observed) ? place.roots : [place.node(nodeId).configDir, place.node(nodeId).stateDir];
+  const mine = [...own, ...dataFolders.map((chosen) => nodeFolderOn(chosen, nodeId))];
+  const left = [...observed.entries.keys()].filter((path) =>
+    mine.some((own) => path === own || path.startsWith(`${own}/`)),
+  );
+  const services = observed.services.get(nodeId)?.hasProcess ? [`a process of ${nodeId}`] : [];
+  return [...left, ...services];
+}
+
+function childrenOf(folder: string, observed: ObservedHost): string[] {
+  return [...observed.entries.keys()].filter(
+    (path) => path.startsWith(`${folder}/`) && !path.slice(folder.length + 1).includes('/'),
+  );
+}
+
+function emptyFolder(phase: Phase, path: string): Resource {
+  return { phase, kind: 'noEmptyFolder', path };
+}
+
+function parentOf(path: string): string {
+  return path.slice(0, path.lastIndexOf('/')) || '/';
+}
+
+function nameOf(path: string): string {
+  return path.slice(path.lastIndexOf('/') + 1);
+}
+
+function noPacketFaults(nodeId: string): Resource {
+  const { folder, tablePrefix } = packetFaultsOf(nodeId);
+  return { phase: 'Remove data', kind: 'noTree', path: folder, tablePrefix };
+}

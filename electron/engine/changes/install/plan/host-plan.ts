@@ -1,0 +1,212 @@
+/**
+ * Computes the steps from the observed to the wanted state of a host. Pure: the same input gives the same steps, and
+ * no steps if everything is as wanted. Steps never change foreign files. Those are obstacles (`obstacles.ts`), and a
+ * plan with an obstacle is not applied.
+ */
+import { formatBytes } from '../../../../../cluster-node/contract/wording.ts';
+import { lineDiff } from './line-diff.ts';
+import type { ObservedEntry, ObservedHost, ObservedService } from './observed-host.ts';
+import { type Access, type FileResource, type Resource, type ServiceResource, targetOf } from './resources.ts';
+import { setAsideTo } from './set-aside.ts';
+
+export type Change = 'create' | 'update' | 'remove' | 'start' | 'restart' | 'stop';
+
+export interface HostStep {
+  readonly resource: Resource;
+  readonly change: Change;
+  /** What changes: lines, modes, digests. Secrets appear only as digests. null: nothing more to show. */
+  readonly diff: string | null;
+  readonly why: string;
+  /** For `setAside`: the folder that the data goes to. */
+  readonly to?: string;
+}
+
+/** Steps in the order in which they are executed. */
+export function planHost(desired: readonly Resource[], observed: ObservedHost): HostStep[] {
+  const steps: HostStep[] = [];
+  for (const resource of desired) {
+    const step = stepFor(resource, observed, { desired, before: steps });
+    if (step !== null) steps.push({ resource, ...step });
+  }
+  return steps;
+}
+
+type Found = Omit<HostStep, 'resource'>;
+
+function stepFor(
+  resource: Resource,
+  seen: ObservedHost,
+  { desired, before }: { desired: readonly Resource[]; before: readonly HostStep[] },
+): Found | null {
+  switch (resource.kind) {
+    case 'user':
+      return seen.users.has(resource.name) ? null : { change: 'create', diff: null, why: 'there is no such user' };
+    case 'folder':
+      return folderStep(resource, seen);
+    case 'file':
+      return fileStep(resource, seen);
+    case 'link':
+      return linkStep(resource, seen);
+    case 'shipped':
+      return shippedStep(resource, seen);
+    case 'service':
+      return serviceStep(resource, seen, { desired, before });
+    case 'setAside': {
+      const to = setAsideTo(resource, seen);
+      const why = 'it holds an earlier generation, which is set aside once the node is stopped';
+      return to === null ? null : { change: 'update', diff: `+ ${to}`, why, to };
+    }
+    case 'linger': {
+      const diff = `+ ${resource.bySudo ? 'sudo ' : ''}loginctl enable-linger ${resource.user}`;
+      const why = 'the node is to outlive the logout and a reboot';
+      return seen.entries.has(resource.path) ? null : { change: 'create', diff, why };
+    }
+    case 'noLinger': {
+      const why = 'no node needs the login to linger any more';
+      const diff = `- loginctl enable-linger ${resource.user}`;
+      return seen.entries.has(resource.path) ? { change: 'remove', diff, why } : null;
+    }
+    case 'socket':
+    case 'timer':
+      return seen.services.get(resource.name)?.isRunning
+        ? null
+        : { change: 'start', diff: null, why: 'it is not active' };
+    case 'noSocket':
+      return noServiceStep(seen.services.get(resource.name));
+    case 'noTimer':
+      return noServiceStep(seen.services.get(resource.name)) ?? noServiceStep(seen.services.get(resource.service));
+    case 'noService':
+      return noServiceStep(seen.services.get(resource.nodeId));
+    case 'noUser':
+      return seen.users.has(resource.name)
+        ? { change: 'remove', diff: null, why: 'no node of this host needs it any more' }
+        : null;
+    case 'noFile':
+    case 'noTree':
+      return seen.entries.has(resource.path) ? { change: 'remove', diff: null, why: 'it is to be removed' } : null;
+    case 'noEmptyFolder':
+      return emptiesWith(resource.path, seen, before)
+        ? { change: 'remove', diff: null, why: 'it will be empty' }
+        : null;
+  }
+}
+
+function folderStep(resource: { path: string; access: Access }, seen: ObservedHost): Found | null {
+  const entry = seen.entries.get(resource.path);
+  const wanted = sayAccess(resource.access);
+  if (!entry) return { change: 'create', diff: `+ ${wanted}`, why: 'it is missing' };
+  return accessStep(entry, resource.access, seen);
+}
+
+function accessStep(entry: ObservedEntry, access: Access, seen: ObservedHost): Found | null {
+  if (hasAccess(entry, access, seen)) return null;
+  const is = sayAccess({ owner: access.owner === null ? null : entry.owner, group: entry.group, mode: entry.mode });
+  return { change: 'update', diff: `- ${is}\n+ ${sayAccess(access)}`, why: 'its owner or mode differs' };
+}
+
+function hasAccess(entry: ObservedEntry, access: Access, seen: ObservedHost): boolean {
+  const isOwner = entry.owner === (access.owner ?? seen.login);
+  return isOwner && (access.group === null || entry.group === access.group) && entry.mode === access.mode;
+}
+
+function sayAccess({ owner, group, mode }: Access): string {
+  const octal = mode.toString(8).padStart(4, '0');
+  return owner === null ? octal : `${owner}:${group} ${octal}`;
+}
+
+function fileStep(resource: FileResource, seen: ObservedHost): Found | null {
+  const { path, content, digest, secret, access } = resource;
+  const entry = seen.entries.get(path);
+  const is = seen.digests.get(path) ?? null;
+  if (entry && digest !== null && is === digest) return accessStep(entry, access, seen);
+  if (!entry)
+    return { change: 'create', diff: secret ? newDigest(digest) : lineDiff('', content ?? ''), why: 'it is missing' };
+  const diff = secret
+    ? `- ${sayDigest(is)}\n${newDigest(digest)}`
+    : lineDiff(seen.contents.get(path) ?? '', content ?? '');
+  return { change: 'update', diff, why: 'its content differs' };
+}
+
+function newDigest(digest: string | null): string {
+  return digest === null ? '+ generated when the plan is applied' : `+ ${sayDigest(digest)}`;
+}
+
+function sayDigest(digest: string | null): string {
+  return digest === null ? 'unreadable' : `sha256 ${digest.slice(0, 16)}…`;
+}
+
+function linkStep(resource: { path: string; to: string }, seen: ObservedHost): Found | null {
+  const is = seen.links.get(resource.path);
+  if (is === resource.to) return null;
+  if (is === undefined) return { change: 'create', diff: `+ → ${resource.to}`, why: 'it is missing' };
+  return { change: 'update', diff: `- → ${is}\n+ → ${resource.to}`, why: 'it points to a different target' };
+}
+
+function shippedStep(resource: Extract<Resource, { kind: 'shipped' }>, seen: ObservedHost): Found | null {
+  if (resource.until !== undefined && seen.entries.has(resource.until)) return null;
+  const entry = seen.entries.get(resource.path);
+  const is = seen.digests.get(resource.path) ?? null;
+  const size = formatBytes(resource.bytes);
+  if (!entry) return { change: 'create', diff: `+ ${size}, ${sayDigest(resource.digest)}`, why: 'it is missing' };
+  if (is === resource.digest) return accessStep(entry, resource.access, seen);
+  return { change: 'update', diff: `- ${sayDigest(is)}\n+ ${sayDigest(resource.digest)}`, why: 'it is damaged' };
+}
+
+/** True if a node must be restarted when the resource changes. */
+function isReadAtStart(resource: Resource): boolean {
+  return resource.kind === 'file' || resource.kind === 'link' ? !resource.needsNoRestart : resource.kind === 'shipped';
+}
+
+/** Difference that is allowed between the host's clock and times of its file system, in seconds. */
+const SAME_MOMENT_SECONDS = 1;
+/** A file must change this long after a node's start to count as newer. File times are rounded down to seconds. */
+export const SEEN_AS_NEWER_SECONDS = SAME_MOMENT_SECONDS + 1.1;
+
+function serviceStep(
+  resource: ServiceResource,
+  seen: ObservedHost,
+  { desired, before }: { desired: readonly Resource[]; before: readonly HostStep[] },
+): Found | null {
+  const service = seen.services.get(resource.nodeId);
+  if (service?.isRunning !== true) return { change: 'start', diff: null, why: 'it is not running' };
+  if (before.some((step) => step.resource.kind === 'setAside'))
+    return { change: 'start', diff: null, why: 'it is stopped while its data is set aside' };
+  const changing = before.filter((step) => isReadAtStart(step.resource)).map(targetOfStep);
+  if (changing.length > 0)
+    return { change: 'restart', diff: null, why: `files that it uses will change: ${changing.join(', ')}` };
+  // An earlier run may have been interrupted after it had replaced files. Then the node still uses the old ones.
+  const startedAtUnixSeconds = service.startedAtUnixSeconds ?? Number.POSITIVE_INFINITY;
+  const newer = desired.filter(
+    (one) =>
+      isReadAtStart(one) &&
+      (seen.entries.get(targetOf(one))?.changedAtUnixSeconds ?? 0) > startedAtUnixSeconds + SAME_MOMENT_SECONDS,
+  );
+  if (newer.length > 0)
+    return {
+      change: 'restart',
+      diff: null,
+      why: `it was started before these changed: ${newer.map(targetOf).join(', ')}`,
+    };
+  if (service.needsReload) return { change: 'restart', diff: null, why: 'its unit was changed since it was started' };
+  return null;
+}
+
+function noServiceStep(service: ObservedService | undefined): Found | null {
+  if (service?.hasProcess) return { change: 'stop', diff: null, why: 'it is running, and is to be removed' };
+  return service?.hasFailed ? { change: 'stop', diff: null, why: 'systemd would keep listing it as failed' } : null;
+}
+
+export function targetOfStep(step: HostStep): string {
+  return targetOf(step.resource);
+}
+
+/** True if the earlier steps remove everything that is in the folder. */
+function emptiesWith(folder: string, seen: ObservedHost, before: readonly HostStep[]): boolean {
+  if (seen.entries.get(folder)?.type !== 'folder') return false;
+  const gone = new Set(before.filter((step) => step.change === 'remove').map(targetOfStep));
+  for (const path of seen.entries.keys()) {
+    const isChild = path.startsWith(`${folder}/`) && !path.slice(folder.length + 1).includes('/');
+    if (isChild && !gone.has(path)) return false;
+  }
+  return true;
+}

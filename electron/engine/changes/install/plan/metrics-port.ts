@@ -1,0 +1,55 @@
+/** Checks whether a node can listen on the cluster's metrics port. Unlike its other ports, this one may be new to a running node. */
+import {
+  type ClusterSettings,
+  clusterSettingsSchema,
+  metricsListenerOf,
+} from '../../../../../cluster-node/contract/cluster-settings.ts';
+import {
+  isWildcard,
+  listenAddressesOf,
+  type NodeAddresses,
+} from '../../../../../cluster-node/contract/node-addresses.ts';
+import type { Listener } from '../../../hosts/registry/facts.ts';
+import { type Finding, fail, refusing } from './check-item.ts';
+import { type FitnessInput, overlaps } from './fitness.ts';
+
+export interface MetricsPortInput extends Pick<FitnessInput, 'memberPorts'> {
+  readonly listeners: readonly Listener[];
+  readonly cluster: { readonly name: string; readonly settings?: ClusterSettings | undefined };
+  readonly member: NodeAddresses & { readonly peerPort: number; readonly clientPort: number };
+  /** Other nodes of the cluster use the same network interfaces, as in a lab. */
+  readonly sharesNetwork: boolean;
+  /** Text of the configuration file on the host. null: the node does not run. */
+  readonly runningConfig: string | null;
+}
+
+export function metricsPortProblem(input: MetricsPortInput): Finding | null {
+  const { cluster, member, runningConfig } = input;
+  const { client } = listenAddressesOf(member);
+  const wanted = metricsListenerOf(cluster.settings, client);
+  if (wanted === null) return null;
+  const { address, port } = wanted;
+  const refusal = (why: string, nextStep = 'Choose another metrics port.') =>
+    refusing('portInUse', fail(`port ${port}`, `The metrics port ${port} of ${address} ${why}`, nextStep));
+  if (port === member.peerPort || port === member.clientPort) return refusal('is the port for peers or clients');
+  if (input.sharesNetwork && (address !== client || isWildcard(address)))
+    return refusal('would be shared by all nodes on this computer', 'Give the metrics port without an address.');
+  const owner = input.memberPorts.find((one) => one.port === port && one.cluster !== cluster.name);
+  if (owner) return refusal(`belongs to the cluster ${owner.cluster}`);
+  if (runningConfig !== null && mayListenOn(port, runningConfig)) return null;
+  const isTaken = input.listeners.some((one) => one.port === port && overlaps(one.address, address));
+  if (!isTaken) return null;
+  return refusal(
+    'is in use',
+    `Stop the program that listens on it (\`ss -ltnp 'sport = :${port}'\` on the host), or choose another metrics port.`,
+  );
+}
+
+/** A damaged file does not say where the node listens, and the plan that repairs it must not be refused. */
+function mayListenOn(port: number, config: string): boolean {
+  try {
+    return clusterSettingsSchema.parse(JSON.parse(config)).listenMetrics?.port === port;
+  } catch {
+    return true;
+  }
+}

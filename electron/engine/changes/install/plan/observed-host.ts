@@ -1,0 +1,100 @@
+/**
+ * The output of the script that examines a host (`host/observe-script.ts`): Synod's folders to a small depth, and
+ * all paths that a plan needs. The output consists of lines with tabs. Other lines are ignored, because a login shell
+ * may print text before.
+ */
+import * as z from 'zod';
+
+export interface ObservedEntry {
+  readonly type: 'folder' | 'file' | 'link' | 'other';
+  readonly mode: number;
+  readonly owner: string;
+  readonly group: string;
+  readonly bytes: number;
+  /** Time of the last change of any kind, in seconds since 1970, rounded down. */
+  readonly changedAtUnixSeconds: number;
+}
+
+export interface ObservedService {
+  /** The node's unit is active, or its supervisor is running. */
+  readonly isRunning: boolean;
+  /** Any process of the node is running, even without a supervisor. */
+  readonly hasProcess: boolean;
+  /** systemd reports the unit as failed. It also does that if the unit's file is missing. */
+  readonly hasFailed: boolean;
+  /** The unit's file has changed since systemd read it. */
+  readonly needsReload: boolean;
+  /** When its process started, in seconds since 1970. null: unknown, or not running. */
+  readonly startedAtUnixSeconds: number | null;
+  /** How long ago that was. */
+  readonly ageSeconds?: number;
+}
+
+export interface ObservedHost {
+  /** User name of the login. */
+  readonly login: string;
+  /** Keyed by absolute path. Missing paths do not exist. */
+  readonly entries: ReadonlyMap<string, ObservedEntry>;
+  /** SHA-256 of regular files. */
+  readonly digests: ReadonlyMap<string, string>;
+  /** Device, inode, size and times of a large file. If they are unchanged, its known digest is still valid. */
+  readonly identities: ReadonlyMap<string, string>;
+  readonly contents: ReadonlyMap<string, string>;
+  readonly links: ReadonlyMap<string, string>;
+  /** Folders that are not empty, among those that were checked. */
+  readonly filled: ReadonlySet<string>;
+  readonly users: ReadonlyMap<string, { readonly comment: string; readonly shell: string }>;
+  /** Nodes by their id, other units by their name. */
+  readonly services: ReadonlyMap<string, ObservedService>;
+  /** Active firewalls: `firewalld`, `ufw`, `nft`. Empty: none was found. */
+  readonly firewalls: readonly string[];
+}
+
+const types: Readonly<Record<number, ObservedEntry['type']>> = { 4: 'folder', 8: 'file', 10: 'link' };
+const hex = z.string().regex(/^[0-9a-f]{1,8}$/);
+const digestSchema = z.string().regex(/^[0-9a-f]{64}$/);
+
+/** Throws RangeError if this is not the complete output of `observeScript`. */
+export function parseObserved(stdout: string, login: string): ObservedHost {
+  const lines = stdout.split('\n').map((line) => line.split('\t'));
+  if (!lines.some((fields) => fields[0] === 'end')) throw new RangeError('the host did not say everything');
+  const of = (key: string) => lines.filter((fields) => fields[0] === key);
+  const byPath = (key: string) => new Map(of(key).map(([, path = '', value = '']) => [path, value]));
+  return {
+    login,
+    entries: new Map(of('e').map(([, path = '', ...fields]) => [path, entryOf(fields)])),
+    digests: new Map([...byPath('d')].map(([path, digest]) => [path, digestSchema.parse(digest)])),
+    identities: byPath('i'),
+    contents: new Map([...byPath('c')].map(([path, text]) => [path, Buffer.from(text, 'base64').toString('utf8')])),
+    links: byPath('l'),
+    filled: new Set(of('n').map(([, path = '']) => path)),
+    users: new Map(of('u').map(([, name = '', comment = '', shell = '']) => [name, { comment, shell }])),
+    services: new Map(
+      of('s').map(([, nodeId = '', active = '', reload = '', startedAtUnixSeconds = '', age]) => [
+        nodeId,
+        // A unit that is starting or waiting for a restart must not be started again.
+        {
+          isRunning: ['active', 'activating', 'reloading'].includes(active),
+          hasProcess: !['', 'inactive', 'failed'].includes(active),
+          hasFailed: active === 'failed',
+          needsReload: reload === 'yes',
+          startedAtUnixSeconds: startedAtUnixSeconds === '' ? null : Number(startedAtUnixSeconds),
+          ...(age && { ageSeconds: Number(age) }),
+        },
+      ]),
+    ),
+    firewalls: of('w').map(([, name = '']) => name),
+  };
+}
+
+function entryOf([raw = '', owner = '', group = '', bytes = '', changedAtUnixSeconds = '']: string[]): ObservedEntry {
+  const mode = Number.parseInt(hex.parse(raw), 16);
+  return {
+    type: types[mode >> 12] ?? 'other',
+    mode: mode & 0o7777,
+    owner,
+    group,
+    bytes: Number(bytes),
+    changedAtUnixSeconds: Number(changedAtUnixSeconds),
+  };
+}

@@ -1,0 +1,64 @@
+/** Picks the disks that may be combined. Logs that are known to differ would give a state that never was. Pure. */
+import type { DiskSurvey } from '../../../../../cluster-node/contract/salvage.ts';
+
+interface Compared {
+  readonly memberSlot: number;
+  readonly survey: Pick<DiskSurvey, 'chosenUpTo' | 'differsAt' | 'differsFrom'>;
+}
+
+export interface Unused<Disk> {
+  readonly disk: Disk;
+  /**
+   * - `odd`: its log differs from the majority's.
+   * - `noData`: it gives nothing by itself, so an odd one is used.
+   * - `leftOut`: it differs from another one, and the operator has chosen that.
+   * - `undecided`: likewise, but nobody has chosen. Such a plan must not be carried out.
+   */
+  readonly why: 'odd' | 'noData' | 'leftOut' | 'undecided';
+}
+
+export interface Sides<Disk> {
+  /** Whether these disks give more than the generation began with. */
+  readonly haveData: (disks: readonly Disk[]) => boolean;
+  /** Member slots that give way where no majority has taken a side. */
+  readonly without: readonly number[];
+}
+
+export function unusedOf<Disk extends Compared>(
+  disks: readonly Disk[],
+  { haveData, without }: Sides<Disk>,
+): Unused<Disk>[] {
+  const good = disks.filter((disk) => !isOdd(disk));
+  const isOddNeeded = good.length < disks.length && haveData(disks.filter(isOdd)) && !haveData(good);
+  // The scraps on the other disks cannot be added to an odd log either.
+  const out = isOddNeeded ? good : disks.filter(isOdd);
+  const unused = out.map((disk): Unused<Disk> => ({ disk, why: isOddNeeded ? 'noData' : 'odd' }));
+  const rank = (disk: Disk) => Number(without.includes(disk.memberSlot));
+  const inOrder = disks
+    .filter((disk) => isOdd(disk) === isOddNeeded)
+    .toSorted((a, b) => rank(a) - rank(b) || b.survey.chosenUpTo - a.survey.chosenUpTo);
+  const used: Disk[] = [];
+  for (const disk of inOrder) {
+    const rivals = used.filter((other) => differ(disk, other));
+    const givesWay = without.includes(disk.memberSlot) && rivals.some((one) => !without.includes(one.memberSlot));
+    if (rivals.length === 0) used.push(disk);
+    else unused.push({ disk, why: givesWay ? 'leftOut' : 'undecided' });
+  }
+  return unused;
+}
+
+export function isOdd({ survey }: Compared): boolean {
+  return survey.differsAt !== undefined;
+}
+
+/** One node's word is enough: the other may have ended before it found out. */
+export function differ(one: Compared, other: Compared): boolean {
+  const names = (a: Compared, b: Compared) => a.survey.differsFrom?.includes(b.memberSlot) === true;
+  return names(one, other) || names(other, one);
+}
+
+export function sayUnused(why: Unused<unknown>['why']): string {
+  if (why === 'odd') return "its log differs from the majority's";
+  if (why === 'noData') return "it gives no data, and the log that is left differs from the majority's";
+  return "its log differs from another node's";
+}

@@ -1,0 +1,147 @@
+/**
+ * A resource is one thing that a host should have, or that should be gone. Resources are plain data, in the order in
+ * which they are created or removed. `host-plan.ts` compares them with the observed host (`observed-host.ts`) and
+ * returns steps, which `step-script.ts` executes. Creating, changing and removing nodes only differ in the list of
+ * resources.
+ */
+import type { NodePlace, NodeUnit } from '../../../../../cluster-node/contract/host-layout.ts';
+
+export const presentPhases = [
+  'System user',
+  'Runtime',
+  'Node program',
+  'Certificates',
+  'Configuration',
+  'Start node',
+] as const;
+export const absentPhases = ['Stop node', 'Remove data', 'Remove programs'] as const;
+/** All steps of a phase appear as one step of the operation. */
+export type Phase = (typeof presentPhases)[number] | (typeof absentPhases)[number];
+
+/** Owner null: the login. Then its umask and group do not matter. */
+export interface Access {
+  readonly owner: string | null;
+  readonly group: string | null;
+  /** Permission bits, such as 0o750. */
+  readonly mode: number;
+}
+
+export interface FileResource {
+  readonly phase: Phase;
+  readonly kind: 'file';
+  readonly path: string;
+  readonly access: Access;
+  /** null: created when the plan is applied, such as the certificates of a new cluster. */
+  readonly content: string | null;
+  /** SHA-256 of `content` as lower-case hex. null: no content yet. */
+  readonly digest: string | null;
+  /** The content is never shown. */
+  readonly secret: boolean;
+  /** A running node loads it by itself, or does not use it. */
+  readonly needsNoRestart?: boolean;
+}
+
+export interface ShippedResource {
+  readonly phase: Phase;
+  readonly kind: 'shipped';
+  readonly path: string;
+  readonly access: Access;
+  readonly source: 'runtime' | 'release' | 'seed';
+  readonly digest: string;
+  readonly bytes: number;
+  /** The resource is no longer needed when this path exists. */
+  readonly until?: string;
+}
+
+export interface ServiceResource {
+  readonly phase: Phase;
+  /** A running service. */
+  readonly kind: 'service';
+  readonly nodeId: string;
+  readonly name: string;
+}
+
+/** A data folder that holds nothing of an earlier generation, except in the folders for that. */
+export interface SetAsideResource {
+  readonly phase: Phase;
+  readonly kind: 'setAside';
+  /** The data folder. */
+  readonly path: string;
+  readonly node: NodePlace;
+  /** The wanted generation. */
+  readonly generation: number;
+}
+
+export type Resource =
+  | { readonly phase: Phase; readonly kind: 'user'; readonly name: string; readonly home: string }
+  | { readonly phase: Phase; readonly kind: 'folder'; readonly path: string; readonly access: Access }
+  | FileResource
+  | {
+      readonly phase: Phase;
+      readonly kind: 'link';
+      readonly path: string;
+      readonly to: string;
+      readonly needsNoRestart?: boolean;
+    }
+  | ShippedResource
+  | ServiceResource
+  | SetAsideResource
+  /** An active timer of the host's systemd. */
+  | { readonly phase: Phase; readonly kind: 'timer'; readonly name: string }
+  /** A timer that is stopped, like the service that it starts. */
+  | { readonly phase: Phase; readonly kind: 'noTimer'; readonly name: string; readonly service: string }
+  /** A socket on which the host's systemd listens. */
+  | { readonly phase: Phase; readonly kind: 'socket'; readonly name: string }
+  | { readonly phase: Phase; readonly kind: 'noSocket'; readonly name: string }
+  /** A login that lingers. `path`: logind's file. `note`: Synod's file, which says that it has turned this on. */
+  | {
+      readonly phase: Phase;
+      readonly kind: 'linger';
+      readonly path: string;
+      readonly note: string;
+      readonly user: string;
+      readonly bySudo: boolean;
+    }
+  /** Lingering that Synod has turned on is off again. `path`: the note. */
+  | { readonly phase: Phase; readonly kind: 'noLinger'; readonly path: string; readonly user: string }
+  /** A service that is stopped and disabled. */
+  | { readonly phase: Phase; readonly kind: 'noService'; readonly nodeId: string; readonly unit: NodeUnit }
+  /** A file or link of Synod to delete. */
+  | { readonly phase: Phase; readonly kind: 'noFile'; readonly path: string }
+  /** A folder of Synod to delete with its content. */
+  | {
+      readonly phase: Phase;
+      readonly kind: 'noTree';
+      readonly path: string;
+      /** Its files are notes of the tables of nftables that begin like this. Those are deleted first. */
+      readonly tablePrefix?: string;
+    }
+  /** A folder to delete if it is empty. */
+  | { readonly phase: Phase; readonly kind: 'noEmptyFolder'; readonly path: string }
+  | { readonly phase: Phase; readonly kind: 'noUser'; readonly name: string };
+
+/** Text for people: a path, a user or a node. */
+export function targetOf(resource: Resource): string {
+  switch (resource.kind) {
+    case 'user':
+    case 'noUser':
+      return `user ${resource.name}`;
+    case 'service':
+    case 'socket':
+    case 'timer':
+    case 'noSocket':
+    case 'noTimer':
+      return resource.name;
+    case 'noService':
+      return resource.nodeId;
+    default:
+      return resource.path;
+  }
+}
+
+/** The units beside the node's own that a resource starts or stops. */
+export function unitsOf(resource: Resource): string[] {
+  const { kind } = resource;
+  if (kind === 'noTimer') return [resource.name, resource.service];
+  return kind === 'timer' || kind === 'socket' || kind === 'noSocket' ? [resource.name] : [];
+}

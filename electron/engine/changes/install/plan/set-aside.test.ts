@@ -1,0 +1,71 @@
+import { describe, expect, it } from 'vitest';
+import { birthOf } from '../../../../../cluster-node/contract/host-layout.ts';
+import { desiredOfHost } from './desired.ts';
+import { planHost, targetOfStep } from './host-plan.ts';
+import { desiredInput, HostUnderTest, homePath, nodeId, placeOf } from './host-under-test.ts';
+import { obstacleIn } from './obstacles.ts';
+
+describe.each(['home', 'system'] as const)('a new generation in the %s place', (name) => {
+  const place = placeOf(name);
+  const node = place.node(nodeId);
+  const wanted = (number: number) => {
+    const first = desiredInput(place);
+    if (number === 1) return desiredOfHost(first);
+    const generation = { number, startedAtUnixMs: number, nextMemberSlot: 2 };
+    const seed = { slot: 9, sha256: String(number).repeat(64), bytes: 1000, revisionBump: 1e9, isPlanted: false };
+    return desiredOfHost({ ...first, cluster: { ...first.cluster, generation }, seed });
+  };
+  const run = (host: HostUnderTest, number: number) => {
+    host.carryOut(planHost(wanted(number), host));
+    host.entry(birthOf(node, number), 'file');
+    host.filled.add(node.dataDir);
+    return host;
+  };
+  const setAsideTo = (host: HostUnderTest, number: number) =>
+    planHost(wanted(number), host).flatMap(({ to }) => to ?? []);
+  const obstacle = (observed: HostUnderTest, number: number) =>
+    obstacleIn({
+      place,
+      home: homePath,
+      clusterId: 'c-aaaaaaaa',
+      nodeId,
+      dataDir: node.dataDir,
+      desired: wanted(number),
+      observed,
+    });
+
+  it('sends the seed, sets the data aside, and only then configures and starts the node', () => {
+    const steps = planHost(wanted(2), run(new HostUnderTest(), 1));
+    expect(steps.map((step) => [step.change, targetOfStep(step)])).toEqual([
+      ['create', `${node.stateDir}/seed.snapshot`],
+      ['update', node.dataDir],
+      ['update', node.config],
+      ['start', 'node-1'],
+    ]);
+    expect(steps[1]?.to).toBe(`${node.dataDir}/generation-1`);
+  });
+
+  it('never sets aside the data of the wanted generation, even under an older configuration', () => {
+    const host = run(run(new HostUnderTest(), 1), 2);
+    expect(planHost(wanted(2), host)).toEqual([]);
+    host.contents.set(node.config, run(new HostUnderTest(), 1).contents.get(node.config) ?? '');
+    expect(setAsideTo(host, 2)).toEqual([]);
+  });
+
+  it('names the folder after the last generation in which the node has run', () => {
+    expect(setAsideTo(run(new HostUnderTest(), 1), 4)).toEqual([`${node.dataDir}/generation-1`]);
+    expect(setAsideTo(run(run(new HostUnderTest(), 1), 3), 4)).toEqual([`${node.dataDir}/generation-3`]);
+    expect(setAsideTo(new HostUnderTest(), 2)).toEqual([]);
+  });
+
+  it('is not stopped by a damaged configuration, which stops any other plan', () => {
+    const host = run(new HostUnderTest(), 1);
+    host.contents.set(node.config, '{"damaged');
+    expect(obstacle(host, 1)?.kind).toBe('foreignData');
+    expect(obstacle(host, 2)).toBeNull();
+  });
+
+  it('is not undone by a console that knows only an earlier one', () => {
+    expect(obstacle(run(run(new HostUnderTest(), 1), 3), 2)?.message).toContain('in generation 3');
+  });
+});

@@ -1,0 +1,30 @@
+/**
+ * Decides whether a node's data folder still holds an earlier generation, which is then set aside. The notes of birth
+ * tell: a node writes one for each generation in which it has run.
+ */
+import * as z from 'zod';
+import { birthOf, setAsideIn } from '../../../../../cluster-node/contract/host-layout.ts';
+import type { ObservedHost } from './observed-host.ts';
+import type { SetAsideResource } from './resources.ts';
+
+const configuredSchema = z.object({ generation: z.object({ number: z.number() }).optional() });
+
+/** The folder that the data goes to. null: the node is in the wanted generation, or was never installed. */
+export function setAsideTo({ path, node, generation }: SetAsideResource, seen: ObservedHost): string | null {
+  const hasRunIn = (one: number) => seen.entries.has(birthOf(node, one));
+  const config = seen.contents.get(node.config);
+  if (hasRunIn(generation) || generationIn(config) === generation) return null;
+  if (config === undefined && !seen.filled.has(path)) return null;
+  let held = generation - 1;
+  while (held > 1 && !hasRunIn(held)) held--;
+  return setAsideIn(path, held);
+}
+
+/** The generation in a node's configuration file. null: there is no file, or it is damaged. */
+export function generationIn(config: string | undefined): number | null {
+  try {
+    return configuredSchema.parse(JSON.parse(config ?? '')).generation?.number ?? 1;
+  } catch {
+    return null;
+  }
+}

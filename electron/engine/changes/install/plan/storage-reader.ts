@@ -1,0 +1,32 @@
+/**
+ * The units that tell a node in the system place the state of LVM mirrors, multipath, btrfs and ZFS. The service runs as
+ * root, and only while a node whose data lies on one of these is connected.
+ */
+import { hostPlace, type NodePlace, storageReaderOf } from '../../../../../cluster-node/contract/host-layout.ts';
+import { STORAGE_SHELL } from '../../../../../cluster-node/contract/storage-tools.ts';
+import type { Resource } from './resources.ts';
+import { socketService } from './socket-service.ts';
+import { inCommand } from './unit.ts';
+
+export function storageReader(nodeId: string, node: NodePlace, digest: (text: string) => string): Resource[] {
+  return socketService(storageReaderOf(nodeId), {
+    node,
+    digest,
+    socketTitle: `Socket for the state of the storage under the Synod node ${nodeId}`,
+    title: `State of the storage under the Synod node ${nodeId}`,
+    settings: [
+      ['ExecStart', `/bin/sh -c ${inCommand(STORAGE_SHELL)}`],
+      ['StandardInput', 'socket'],
+      ['Slice', 'system.slice'],
+      ['TimeoutStopSec', '2'],
+      ['CapabilityBoundingSet', 'CAP_SYS_ADMIN CAP_DAC_READ_SEARCH'],
+      ['NoNewPrivileges', 'yes'],
+      ['ProtectSystem', 'strict'],
+      ['InaccessiblePaths', hostPlace('system').nodesDir],
+      ['RestrictAddressFamilies', 'AF_UNIX'],
+      ['RestrictNamespaces', 'yes'],
+      ['SystemCallFilter', '@system-service'],
+      ['SystemCallErrorNumber', 'EPERM'],
+    ],
+  });
+}

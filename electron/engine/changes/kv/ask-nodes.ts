@@ -1,0 +1,159 @@
+/**
+ * Sends a request to a cluster's client API, to one node after the other until one answers. A request may be executed
+ * twice, so it must be a read, or a change that is only made if nothing has changed since.
+ */
+import { AFTER_SILENCE, EtcdCallError } from '../../hosts/etcd/call-error.ts';
+import { EtcdClient } from '../../hosts/etcd/client.ts';
+import type { ClientWay } from '../../hosts/registry/client-ways.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+import { advice, asNextStep, joined } from '../../state/failures/pure/advice.ts';
+import type { StoredMember } from '../../state/store/records.ts';
+
+const TIMEOUTS = { callMs: 3000, connectMs: 2000, isPatient: true };
+/** For a second attempt, at a node that was silent although it answers on its own host. */
+const SLOW_TIMEOUTS = { callMs: limitMs.start, connectMs: limitMs.start, isPatient: true };
+/** No further node is asked after the nodes that were reached have taken this long. */
+const PATIENCE_MS = 6000;
+const CHECK_KEY = 'Check the key once a majority works. Repeating the same change is safe: it is not made twice.';
+
+export interface NodesToAsk {
+  readonly cluster: string;
+  /** In the order in which they are tried. */
+  readonly ways: readonly ClientWay[];
+  /** Whether the samples show that this node works. */
+  readonly isWorking?: (member: StoredMember) => boolean;
+  /** The operator has chosen a single node, so no majority is needed. */
+  readonly isOneNode?: boolean;
+  /** The request changes something. */
+  readonly mayChange?: boolean;
+  /** What to do if it is unknown whether the change was made. Default: the advice for a key. */
+  readonly check?: string;
+  /** The change has no guard, so it is not sent again after a node may have made it. */
+  readonly isUnguarded?: boolean;
+}
+
+export interface Answered<T> {
+  readonly value: T;
+  readonly member: StoredMember;
+  /** An earlier node accepted the request but did not answer. It may have executed it. */
+  readonly isRepeated: boolean;
+}
+
+/**
+ * Throws FailureError. `noAnswer`, `refused` and `noSuchRevision`: nothing was changed. `changeUnknown`: a node may
+ * have made the change, and none can tell.
+ */
+export async function askNodes<T>(
+  nodes: NodesToAsk,
+  question: (client: EtcdClient, member: StoredMember) => Promise<T>,
+): Promise<Answered<T>> {
+  const { cluster, isOneNode = false, mayChange = false, check = CHECK_KEY, isUnguarded = false } = nodes;
+  const failed: Failed[] = [];
+  let isRepeated = false;
+  let refused: FailureError | null = null;
+  for (const { way, timeouts } of attempts(nodes, failed)) {
+    const { member } = way;
+    if (isUnguarded && isRepeated) break;
+    const startedAtMs = performance.now();
+    const client = new EtcdClient(way, timeouts);
+    try {
+      return { value: await question(client, member), member, isRepeated };
+    } catch (error) {
+      if (!(error instanceof EtcdCallError)) throw error;
+      isRepeated ||= error.outcomeIsUnknown;
+      failed.push({ way, error, tookMs: performance.now() - startedAtMs });
+      if (error.kind !== 'refused') continue;
+      refused = refusal(cluster, member, error);
+      // Only some nodes may be out of space, or older. Any other refusal would be the same on the next node.
+      if (error.refusal !== 'noSpace' && error.refusal !== 'unknownMethod') break;
+    } finally {
+      client.close();
+    }
+  }
+  const reasons = failed.map(({ way, error }) => `${way.member.name}: ${error.message}`);
+  if (mayChange && isRepeated) throw unknownChange(cluster, reasons, check);
+  if (refused !== null) throw refused;
+  if (isOneNode) throw silentNode(reasons);
+  const isOnlySilence = failed.length > 0 && failed.every(({ error }) => error.isSilence);
+  throw isOnlySilence ? onlySilence(cluster, reasons) : noAnswer(cluster, reasons);
+}
+
+interface Failed {
+  readonly way: ClientWay;
+  readonly error: EtcdCallError;
+  readonly tookMs: number;
+}
+
+/** `failed` grows between the attempts. */
+function* attempts({ ways, isWorking }: NodesToAsk, failed: readonly Failed[]) {
+  for (const way of ways) {
+    const reached = failed.filter(({ error }) => error.kind !== 'notSent');
+    if (reached.reduce((ms, { tookMs }) => ms + tookMs, 0) > PATIENCE_MS) break;
+    if (!reached.some((one) => one.way.member === way.member)) yield { way, timeouts: TIMEOUTS };
+  }
+  const slow = failed.find(
+    ({ way, error }) => (error.isSilence || error.kind === 'timeout') && isWorking?.(way.member),
+  );
+  if (slow) yield { way: slow.way, timeouts: SLOW_TIMEOUTS };
+}
+
+function onlySilence(cluster: string, reasons: readonly string[]): FailureError {
+  return new FailureError({
+    kind: 'noAnswer',
+    message: `No node of ${cluster} answered in time. ${reasons.join('; ')}. Nothing was changed.`,
+    ...asNextStep(advice(AFTER_SILENCE, { kind: 'showStatus', cluster })),
+  });
+}
+
+function noAnswer(cluster: string, reasons: readonly string[]): FailureError {
+  return new FailureError({
+    kind: 'noAnswer',
+    message: `No node of ${cluster} can answer for the cluster. ${reasons.join('; ')}. Nothing was changed.`,
+    nextStep:
+      'A majority of the nodes must work, and this computer must reach their client ports or their hosts. What a single node knows can still be read.',
+  });
+}
+
+function silentNode(reasons: readonly string[]): FailureError {
+  const message = `The chosen node does not answer. ${reasons.join('; ')}.`;
+  return new FailureError({
+    kind: 'noAnswer',
+    message,
+    nextStep: 'Read from another node, or from the whole cluster.',
+  });
+}
+
+function unknownChange(cluster: string, reasons: readonly string[], nextStep: string): FailureError {
+  return new FailureError({
+    kind: 'changeUnknown',
+    message: `No node of ${cluster} confirmed the change: it may have been made, or may still be made. ${reasons.join('; ')}.`,
+    nextStep,
+  });
+}
+
+function refusal(cluster: string, { name }: StoredMember, error: EtcdCallError): FailureError {
+  if (error.refusal === 'compacted' || error.refusal === 'futureRevision') {
+    const isCompacted = error.refusal === 'compacted';
+    const why = isCompacted ? 'it was compacted away' : 'it is still to come';
+    const next = isCompacted
+      ? advice('Choose a later revision. Older values are only in backups.', {
+          kind: 'readRunbook',
+          runbook: 'keys-deleted',
+        })
+      : 'Choose an earlier revision.';
+    const message = `${name} does not have this revision: ${why}.`;
+    return new FailureError({ kind: 'noSuchRevision', message, ...asNextStep(next) }, { cause: error });
+  }
+  if (error.refusal === 'unknownMethod') {
+    const message = `${name} runs an earlier release, which cannot answer this.`;
+    const next = asNextStep(advice('Apply the cluster to upgrade its nodes.', { kind: 'applyPlan', cluster }));
+    return new FailureError({ kind: 'nodeTooOld', message, ...next }, { cause: error });
+  }
+  const way =
+    error.refusal === 'noSpace'
+      ? advice("The cluster's health says which limit was reached and what to do.", { kind: 'showStatus', cluster })
+      : 'Fix the problem that the node reports.';
+  const next = asNextStep(joined(['Nothing was changed.', way]));
+  return new FailureError({ kind: 'refused', message: error.message, ...next }, { cause: error });
+}

@@ -1,0 +1,123 @@
+/** Tests a change whose first answer was lost. Two nodes share one store, and the first one gives no clear answer. */
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { createClientServer } from '../../../../cluster-node/api/client-server.ts';
+import { NodeUnavailableError } from '../../../../cluster-node/api/port.ts';
+import type { Operation } from '../../../../cluster-node/machine/command.ts';
+import { SingleMachinePort } from '../../../../test/etcd/single-machine-port.ts';
+import { clientApiLeaf, createAuthority, issue, operatorLeaf } from '../../state/certificates/certificates.ts';
+import { asFounder, endpointOf, type StoredMember } from '../../state/store/records.ts';
+import type { NodesToAsk } from './ask-nodes.ts';
+import { changeGuarded } from './guarded-change.ts';
+
+/** Accepts every proposal but loses the answer. `meanwhile` decides what happens to the proposal. */
+class LosingPort extends SingleMachinePort {
+  meanwhile: (operation: Operation) => Promise<unknown> = () => Promise.resolve();
+
+  override async propose(operation: Operation): Promise<never> {
+    await this.meanwhile(operation);
+    throw new NodeUnavailableError('timeout', true);
+  }
+}
+
+const store = new SingleMachinePort();
+const losing = new LosingPort();
+const servers: ReturnType<typeof createClientServer>[] = [];
+let nodes: NodesToAsk;
+
+beforeAll(async () => {
+  const authority = await createAuthority('c-aaaaaaaa', Date.now());
+  const leaf = await issue(authority, clientApiLeaf('n-aaaaaaaa', '127.0.0.1'), Date.now());
+  const operator = await issue(authority, operatorLeaf(), Date.now());
+  const tls = { ca: authority.certificate, cert: operator.certificate, key: operator.key };
+  const members: StoredMember[] = [];
+  for (const [at, port] of [losing, store].entries()) {
+    const server = createClientServer(port, { ca: authority.certificate, cert: leaf.certificate, key: leaf.key });
+    servers.push(server);
+    const address = {
+      address: '127.0.0.1',
+      peerPort: 1,
+      clientPort: await server.listen({ host: '127.0.0.1', port: 0 }),
+    };
+    const name = { memberSlot: at + 1, nodeId: `n-aaaaaaa${at}`, name: `node-${at + 1}` };
+    members.push({
+      ...name,
+      ...address,
+      ...asFounder,
+      clusterId: 'c-aaaaaaaa',
+      hostId: 'h-aaaaaaaa',
+      dataFolder: null,
+    });
+  }
+  nodes = { cluster: 'orders', ways: members.map((member) => ({ member, endpoint: endpointOf(member), tls })) };
+});
+afterAll(async () => {
+  for (const server of servers) await server.close(10);
+});
+
+const bytes = (text: string) => Buffer.from(text);
+const apply = (operation: Operation) => store.propose(operation);
+
+/** A new key with the value "before", and its revision. */
+async function seenKey(name: string): Promise<{ key: Buffer; seenRevision: number }> {
+  const key = bytes(name);
+  const sound = { ...nodes, ways: nodes.ways.slice(1) };
+  return { key, seenRevision: await changeGuarded(sound, { key, seenRevision: 0, value: bytes('before') }) };
+}
+
+it('makes a change at the next node that the first one never made', async () => {
+  const seen = await seenKey('lost');
+  losing.meanwhile = () => Promise.resolve();
+  expect(await changeGuarded(nodes, { ...seen, value: bytes('after') })).toBe(seen.seenRevision + 1);
+});
+
+it('does not make a change twice, and finds the one that was made', async () => {
+  losing.meanwhile = apply;
+  const written = await seenKey('written');
+  expect(await changeGuarded(nodes, { ...written, value: bytes('after') })).toBe(written.seenRevision + 1);
+  const deleted = await seenKey('deleted');
+  expect(await changeGuarded(nodes, { ...deleted, value: null })).toBe(deleted.seenRevision + 1);
+  expect(store.machine.revision).toBe(deleted.seenRevision + 1);
+});
+
+it('does not know what became of it where somebody else wrote since, or nobody answers', async () => {
+  const seen = await seenKey('overwritten');
+  const put = {
+    key: seen.key,
+    value: bytes('theirs'),
+    lease: 0n,
+    prevKv: false,
+    ignoreValue: false,
+    ignoreLease: false,
+  };
+  losing.meanwhile = async (operation) => {
+    await apply(operation);
+    await apply({ kind: 'put', request: put });
+  };
+  const change = changeGuarded(nodes, { ...seen, value: bytes('after') });
+  await expect(change).rejects.toMatchObject({ failure: { kind: 'changeUnknown' } });
+  const unanswered = { ...nodes, ways: nodes.ways.slice(0, 1) };
+  const other = changeGuarded(unanswered, { ...seen, value: bytes('after') });
+  await expect(other).rejects.toMatchObject({ failure: { kind: 'changeUnknown' } });
+});
+
+it('asks the next node where one has no room', async () => {
+  const seen = await seenKey('full');
+  losing.meanwhile = () => Promise.reject(new NodeUnavailableError('noSpace', false));
+  expect(await changeGuarded(nodes, { ...seen, value: bytes('after') })).toBe(seen.seenRevision + 1);
+});
+
+it('does not say that nothing was changed where one node refuses what another may have done', async () => {
+  const seen = await seenKey('refused');
+  store.failure = new NodeUnavailableError('noSpace', false);
+  const change = () => changeGuarded(nodes, { ...seen, value: bytes('after') });
+  try {
+    losing.meanwhile = () => Promise.resolve();
+    await expect(change()).rejects.toMatchObject({ failure: { kind: 'changeUnknown' } });
+    losing.meanwhile = () => Promise.reject(new NodeUnavailableError('noSpace', false));
+    await expect(change()).rejects.toMatchObject({
+      failure: { kind: 'refused', remedies: [{ kind: 'showStatus' }] },
+    });
+  } finally {
+    store.failure = null;
+  }
+});

@@ -1,0 +1,110 @@
+/** Reads and changes keys through the clusters' client API. Changes are recorded in the audit log. */
+import { createHash } from 'node:crypto';
+import { leaseText } from '../../../../cluster-node/contract/inspection.ts';
+import type { KeyRestore } from '../../../contract/key-history.ts';
+import { keyText } from '../../../contract/key-text.ts';
+import type { KeyDelete, KeyList, KeyListRequest, KeyPut, KeyRead, KeyReadRequest } from '../../../contract/kv.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { counted } from '../../state/failures/pure/wording.ts';
+import { newId } from '../../state/store/ids.ts';
+import { askNodes } from './ask-nodes.ts';
+import { changeGuarded, type GuardedChange } from './guarded-change.ts';
+import { bytesOf } from './key-forms.ts';
+import { listKeys } from './list-keys.ts';
+import { answeredBy, type DataParts } from './nodes-to-ask.ts';
+
+type Reading = Pick<KeyListRequest, 'clusterId' | 'asKnownBy' | 'revision'>;
+
+export async function listKeyValues(parts: DataParts, request: KeyListRequest): Promise<KeyList> {
+  const { prefix, delimiter, from, limit } = request;
+  const { value, member } = await askNodes(await parts.nodesFor(request), (client) =>
+    listKeys(client, {
+      prefix: bytesOf(prefix),
+      delimiter: delimiter === null ? null : Buffer.from(delimiter),
+      from: from === null ? null : bytesOf(from),
+      limit,
+      ...howToRead(request),
+    }),
+  );
+  const { entries, keys, next } = value;
+  const revision = Number(value.revision);
+  return { ...answeredBy(member), revision, entries: [...entries], keys, next: next && keyText(next) };
+}
+
+export async function getKey(parts: DataParts, request: KeyReadRequest): Promise<KeyRead> {
+  const { value: response, member } = await askNodes(await parts.nodesFor(request), (client) =>
+    client.range({ key: bytesOf(request.key), ...howToRead(request) }),
+  );
+  const [pair] = response.kvs;
+  const found = pair && {
+    value: Buffer.from(pair.value.subarray(0, request.valueBytesUpTo)).toString('base64'),
+    valueBytes: pair.value.length,
+    createRevision: Number(pair.createRevision),
+    modRevision: Number(pair.modRevision),
+    version: Number(pair.version),
+    lease: pair.lease === 0n ? null : leaseText(pair.lease),
+  };
+  const revision = request.revision ?? Number(response.header?.revision);
+  return { ...answeredBy(member), revision, found: found ?? null };
+}
+
+export function putKey(parts: DataParts, order: KeyPut): Promise<{ revision: number }> {
+  return changeKey(parts, { ...order, kind: 'keyPut' }, Buffer.from(order.value, 'base64'));
+}
+
+export async function restoreKey(parts: DataParts, order: KeyRestore): Promise<{ revision: number }> {
+  const { key, revision } = order;
+  const { value: response } = await askNodes(await parts.nodesFor(order), (client) =>
+    client.range({ key: bytesOf(key), revision: BigInt(revision) }),
+  );
+  const [pair] = response.kvs;
+  if (pair !== undefined)
+    return changeKey(
+      parts,
+      { ...order, kind: 'keyRestore', title: `Restore ${key} as of revision ${pair.modRevision}` },
+      pair.value,
+    );
+  throw new FailureError({
+    kind: 'notFound',
+    message: `There was no key ${key} at revision ${revision}. Nothing was changed.`,
+    nextStep: 'Choose one of its versions.',
+  });
+}
+
+export async function deleteKey(parts: DataParts, order: KeyDelete): Promise<{ revision: number }> {
+  if (order.confirmKey === order.key) return changeKey(parts, { ...order, kind: 'keyDelete' }, null);
+  throw new FailureError({
+    kind: 'notConfirmed',
+    message: `To delete ${order.key}, confirm by typing the whole key. Nothing was changed.`,
+    nextStep: 'Type the key as it is shown.',
+  });
+}
+
+async function changeKey(
+  parts: DataParts,
+  order: Omit<KeyPut, 'value'> & { readonly kind: 'keyPut' | 'keyDelete' | 'keyRestore'; readonly title?: string },
+  value: Uint8Array | null,
+): Promise<{ revision: number }> {
+  const { kind, key, seenRevision, why } = order;
+  const nodes = await parts.nodesFor(order);
+  const change: GuardedChange = { key: bytesOf(key), seenRevision, value };
+  const title = order.title ?? `${value === null ? 'Delete' : seenRevision === 0 ? 'Create' : 'Write'} ${key}`;
+  const about = { operationId: newId('a'), kind, title, cluster: nodes.cluster, why, plan: null };
+  let revision = 0;
+  await parts.audit.of(about, async () => {
+    revision = await changeGuarded(nodes, change);
+    const before = seenRevision === 0 ? 'there was none' : `it was at revision ${seenRevision}`;
+    return `${value === null ? 'Deleted' : describe(value)} at revision ${revision}; before, ${before}.`;
+  });
+  return { revision };
+}
+
+function howToRead({ asKnownBy, revision }: Pick<Reading, 'asKnownBy' | 'revision'>) {
+  return { serializable: asKnownBy !== null, revision: BigInt(revision ?? 0) };
+}
+
+/** For the audit log. A value may be a secret, so only its size and digest are recorded. */
+function describe(value: Uint8Array): string {
+  const digest = createHash('sha256').update(value).digest('hex').slice(0, 16);
+  return `Wrote ${counted(value.length, 'byte')} (SHA-256 ${digest}…)`;
+}

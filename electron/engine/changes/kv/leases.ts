@@ -1,0 +1,167 @@
+/** Reads leases, locks and elections, and revokes a lease. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Client } from '../../../../cluster-node/contract/client-calls.ts';
+import { type ListedLease, type ListedLock, leaseIdOf } from '../../../../cluster-node/contract/inspection.ts';
+import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
+import {
+  type LeaseList,
+  type LeaseRead,
+  type LeaseRequest,
+  type LeaseRevoke,
+  type LeaseWindow,
+  type LockList,
+  type LockWindow,
+  MOST_LEASE_ROWS,
+} from '../../../contract/leases.ts';
+import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
+import type { EtcdClient } from '../../hosts/etcd/client.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { counted } from '../../state/failures/pure/wording.ts';
+import { newId } from '../../state/store/ids.ts';
+import { askNodes, type NodesToAsk } from './ask-nodes.ts';
+import { rawOf, textOfRaw } from './key-forms.ts';
+import { answeredBy, type DataParts } from './nodes-to-ask.ts';
+
+const MOST_KEYS = 200;
+const MOST_LOCKS = 10;
+/** A list of locks waits no longer for the names of their clients. */
+const CLIENTS_WITHIN_MS = 1000;
+/** Keys that the audit names. */
+const RECORDED_KEYS = 5;
+
+export async function listLeases(parts: DataParts, asked: LeaseWindow): Promise<LeaseList> {
+  const { value, member } = await askNodes(await parts.nodesFor(asked), (client) =>
+    client.inspect('Leases', { ...windowOf(asked), keysUpTo: 1 }),
+  );
+  return { ...answeredBy(member), ...value, leases: value.leases.map(shownLease) };
+}
+
+export async function listLocks(parts: DataParts, asked: LockWindow): Promise<LockList> {
+  const nodes = await parts.nodesFor(asked);
+  const { value, member } = await askNodes(nodes, (client) =>
+    client.inspect('Locks', { ...windowOf(asked), isWholeName: asked.isWholeName, placesUpTo: asked.placesUpTo }),
+  );
+  const locks = value.locks.map(shownLock);
+  const places = locks.flatMap(({ holder, queue }) => [holder, ...queue]);
+  const clients = await clientsOf(nodes, [...new Set(places.map(({ lease }) => lease))]);
+  for (const place of places) if (clients.has(place.lease)) place.client = clients.get(place.lease);
+  return { ...answeredBy(member), ...value, locks };
+}
+
+/** Asks all nodes, because each knows only its own clients. One that is down or too old adds nothing. */
+async function clientsOf(nodes: NodesToAsk, leases: string[]): Promise<ReadonlyMap<string, Client>> {
+  const clients = new Map<string, Client>();
+  if (leases.length === 0) return clients;
+  const answers = [...Map.groupBy(nodes.ways, ({ member }) => member.nodeId).values()].map(async (ways) => {
+    const { value } = await askNodes({ ...nodes, ways }, (node) =>
+      node.inspect('LeaseClients', { leases, serializable: true }),
+    );
+    for (const { lease, client } of value.known) clients.set(lease, client);
+  });
+  await Promise.race([Promise.allSettled(answers), delay(CLIENTS_WITHIN_MS, null, { ref: false })]);
+  return clients;
+}
+
+export async function getLease(parts: DataParts, asked: LeaseRequest): Promise<LeaseRead> {
+  const only = { ...windowOf({ ...asked, text: '', offset: 0, limit: MOST_LEASE_ROWS }), lease: asked.lease };
+  const { value, member } = await askNodes(await parts.nodesFor(asked), (client) =>
+    Promise.all([
+      client.inspect('Leases', { ...only, keysUpTo: MOST_KEYS }),
+      client.inspect('Locks', { ...only, isWholeName: false, placesUpTo: 1 }),
+    ]),
+  );
+  const [found = null] = value[0].leases.map(shownLease);
+  const isHeld = ({ holder }: ListedLock) => Number(holder.lease === asked.lease);
+  const locks = value[1].locks
+    .toSorted((a, b) => isHeld(b) - isHeld(a))
+    .slice(0, MOST_LOCKS)
+    .map(shownLock);
+  const revocation =
+    found === null ? { runs: [], warnings: [] } : revocationOf(found, locks, value[1].total - locks.length);
+  return { ...answeredBy(member), revision: value[0].revision, found, locks, revocation };
+}
+
+export async function revokeLease(
+  parts: DataParts,
+  { clusterId, lease, confirmLease, why }: LeaseRevoke,
+): Promise<{ revision: number }> {
+  if (confirmLease !== lease)
+    throw new FailureError({
+      kind: 'notConfirmed',
+      message: `To revoke lease ${lease}, confirm by repeating its id. Nothing was changed.`,
+      nextStep: 'Type the id as it is shown.',
+    });
+  const { found, locks } = await getLease(parts, { clusterId, lease, asKnownBy: null });
+  if (found === null) throw ended(lease);
+  const nodes = await parts.nodesFor({ clusterId });
+  const about = { operationId: newId('a'), kind: 'leaseRevoke', title: `Revoke lease ${lease}`, why, plan: null };
+  let revision = 0;
+  await parts.audit.of({ ...about, cluster: nodes.cluster }, async () => {
+    const check = 'Once a majority works, check whether the lease is still there. Revoking it again is safe.';
+    const { value, isRepeated } = await askNodes({ ...nodes, mayChange: true, check }, (client) =>
+      revoke(client, lease),
+    );
+    if (value.wasGone && !isRepeated) throw ended(lease);
+    ({ revision } = value);
+    const names = found.keys.slice(0, RECORDED_KEYS).join(', ') + (found.keyCount > RECORDED_KEYS ? ', …' : '');
+    const held = locks.filter(({ holder }) => holder.lease === lease).map(({ name }) => name);
+    const keys = found.keyCount === 0 ? 'no keys' : `${counted(found.keyCount, 'key')} (${names})`;
+    return `Revoked at revision ${revision}. It had ${keys}${held.length === 0 ? '' : ` and held ${listed(held)}`}.`;
+  });
+  return { revision };
+}
+
+async function revoke(client: EtcdClient, lease: string): Promise<{ revision: number; wasGone: boolean }> {
+  try {
+    return { revision: await client.revokeLease(leaseIdOf(lease)), wasGone: false };
+  } catch (error) {
+    if (!(error instanceof EtcdCallError) || error.refusal !== 'leaseNotFound') throw error;
+    const { header } = await client.range({ key: Uint8Array.of(0), countOnly: true });
+    return { revision: Number(header?.revision), wasGone: true };
+  }
+}
+
+function ended(lease: string): FailureError {
+  const message = `There is no lease ${lease}. It may have ended. Nothing was changed.`;
+  return new FailureError({ kind: 'notFound', message, nextStep: 'Choose a lease from the list.' });
+}
+
+function revocationOf({ lease, keyCount, grantedSeconds }: ListedLease, locks: readonly ListedLock[], more: number) {
+  const effectOn = ({ name, kind, holder, waiting, queue: [next] }: ListedLock) => {
+    if (holder.lease !== lease) return `It leaves the queue of the ${kind} ${name}.`;
+    if (next === undefined && waiting > 0) return `The ${kind} ${name} goes to the next in its queue.`;
+    if (next === undefined)
+      return kind === 'lock' ? `The lock ${name} becomes free.` : `The election ${name} has no leader.`;
+    return `The ${kind} ${name} goes to ${next.value === '' ? '' : `${next.value}, `}lease ${next.lease}.`;
+  };
+  // Clients renew after a third of the time.
+  const noticed = formatDuration(Math.ceil(grantedSeconds / 3) * 1000);
+  const goesOn = `The holder is not stopped. It finds out at its next renewal, usually within ${noticed}, and may go on working beside the next holder. If it still runs, stop it first.`;
+  return {
+    runs: [
+      keyCount === 0
+        ? 'The lease ends. It has no keys.'
+        : `The lease ends, which deletes its ${counted(keyCount, 'key')}.`,
+      ...locks.map(effectOn),
+      ...(more > 0 ? [`It gives up its place in ${more} more locks or elections.`] : []),
+    ],
+    warnings: locks.some(({ holder }) => holder.lease === lease) ? [goesOn] : [],
+  };
+}
+
+function windowOf({ text, offset, limit, asKnownBy }: Omit<LeaseWindow, 'clusterId'>) {
+  return { text: rawOf(text), offset, limit, lease: null, serializable: asKnownBy !== null };
+}
+
+function shownLease(lease: ListedLease): ListedLease {
+  return { ...lease, keys: lease.keys.map(textOfRaw) };
+}
+
+function shownLock(lock: ListedLock): ListedLock {
+  const shown = (place: ListedLock['holder']) => ({
+    ...place,
+    key: textOfRaw(place.key),
+    value: textOfRaw(place.value),
+  });
+  return { ...lock, name: textOfRaw(lock.name), holder: shown(lock.holder), queue: lock.queue.map(shown) };
+}

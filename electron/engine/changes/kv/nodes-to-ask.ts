@@ -1,0 +1,42 @@
+/** Chooses the nodes that a request to a cluster's client API goes to. */
+import { DEFAULT_REQUEST_BYTES } from '../../../../cluster-node/contract/cluster-settings.ts';
+import type { LiveContext } from '../../monitoring/live/context.ts';
+import type { Audit } from '../../state/audit/audit.ts';
+import type { StoredMember } from '../../state/store/records.ts';
+import type { NodesToAsk } from './ask-nodes.ts';
+
+/** `asKnownBy`: only this node. Throws FailureError `notFound`. */
+export type NodesFor = (about: {
+  clusterId: string;
+  asKnownBy?: string | null;
+}) => Promise<NodesToAsk & { readonly maxRequestBytes: number }>;
+
+/** What everything needs that reads or changes a cluster's data. */
+export interface DataParts {
+  readonly nodesFor: NodesFor;
+  readonly audit: Pick<Audit, 'of' | 'progress'>;
+}
+
+/** The leader comes first, then its followers. */
+export function nodesOfClusters({ store, ways, nodes }: LiveContext): NodesFor {
+  return async ({ clusterId, asKnownBy = null }) => {
+    const cluster = store.cluster(clusterId);
+    const { working, leader } = nodes.status(clusterId);
+    const rank = ({ memberSlot }: StoredMember) =>
+      leader?.memberSlot === memberSlot ? 0 : working.includes(memberSlot) ? 1 : 2;
+    const members = store.listMembers(clusterId).filter(({ nodeId }) => asKnownBy === null || nodeId === asKnownBy);
+    const inOrder = members.toSorted((a, b) => rank(a) - rank(b));
+    const maxRequestBytes = cluster.settings?.maxRequestBytes ?? DEFAULT_REQUEST_BYTES;
+    return {
+      cluster: cluster.name,
+      isOneNode: asKnownBy !== null,
+      isWorking: ({ memberSlot }) => nodes.status(clusterId).working.includes(memberSlot),
+      maxRequestBytes,
+      ways: await ways.asConsole(cluster, inOrder),
+    };
+  };
+}
+
+export function answeredBy({ nodeId, name }: StoredMember) {
+  return { nodeId, node: name };
+}

@@ -1,0 +1,148 @@
+/** Takes and releases the turns of a host's nodes. The nodes decide; the console only asks them. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { keepTrying, type NodeTurn, releaseTurns, takeTurns } from '../../../../cluster-node/contract/host-turn.ts';
+import {
+  TURN_CALL_MS,
+  type TurnRefusal,
+  type TurnResult,
+  type TurnWish,
+} from '../../../../cluster-node/contract/maintenance.ts';
+import type { FailureKind } from '../../../contract/failure-kinds.ts';
+import type { NodePort } from '../../monitoring/live/node-port.ts';
+import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+import type { Operations, StepReport } from '../../state/operations/operations.ts';
+import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
+import type { FleetStore } from '../../state/store/store.ts';
+import { askForTurn } from '../runner/ask-for-turn.ts';
+import { conflictOf } from '../runner/conflicts.ts';
+import { follow } from '../runner/follow.ts';
+
+export interface TurnParts {
+  readonly store: FleetStore;
+  readonly nodes: NodePort;
+  readonly operations: Pick<Operations, 'running'>;
+  /** Throws while another console changes the cluster. */
+  readonly refuseWhileHeld: (cluster: StoredCluster) => Promise<void>;
+}
+
+export interface Waiting {
+  readonly waitMs: number;
+  readonly signal: AbortSignal;
+  readonly report: StepReport;
+}
+
+const failures: Readonly<Record<TurnRefusal['kind'], readonly [FailureKind, nextStep: string]>> = {
+  held: ['busy', 'Wait until that has ended.'],
+  wouldLoseQuorum: ['wouldLoseQuorum', 'Bring back the nodes that do not work.'],
+  degraded: ['degraded', 'Bring back the nodes that do not work, or allow a degraded cluster.'],
+  tooFewVoters: [
+    'wouldLoseQuorum',
+    'Add nodes until three vote. If writes may stop, silence the alerts and do the work by hand.',
+  ],
+  stillLeads: ['transferFailed', 'Move the leader first.'],
+  notLevel: ['notBack', 'Bring the node back, or force the end of the maintenance.'],
+  noAnswer: ['noAnswer', 'Look at the status, which also shows whether the host is in maintenance.'],
+  tooOld: ['nodeTooOld', 'Upgrade the cluster first.'],
+};
+
+export class HostTurns {
+  readonly #parts: TurnParts;
+  readonly #members: readonly StoredMember[];
+  /** The cluster that has refused last. */
+  #refusedBy: string | undefined;
+
+  constructor(parts: TurnParts, members: readonly StoredMember[]) {
+    this.#parts = parts;
+    this.#members = members;
+  }
+
+  /** Returns false if the host was in maintenance already. Throws FailureError. */
+  async take(wish: TurnWish, waiting: Waiting): Promise<boolean> {
+    const isChanged = await this.#insist((turns) => takeTurns(turns, wish), waiting);
+    await this.#awaitReports(true, waiting);
+    return isChanged;
+  }
+
+  /** Returns false if the host was not in maintenance. Throws FailureError. */
+  async release(isForced: boolean, waiting: Waiting): Promise<boolean> {
+    const isChanged = await this.#insist((turns) => releaseTurns(turns, isForced), waiting);
+    await this.#awaitReports(false, waiting);
+    return isChanged;
+  }
+
+  async #insist(attempt: (turns: NodeTurn[]) => Promise<TurnResult>, { waitMs, signal, report }: Waiting) {
+    const turns = this.#members.map((member) => this.#turnOf(member));
+    const result = await keepTrying(() => attempt(turns), {
+      waitMs,
+      nowMs: this.#parts.nodes.clock,
+      pause: ({ reason }) => {
+        report.progress(0, reason);
+        return sleep(500 + 1000 * Math.random(), undefined, { signal });
+      },
+    });
+    if (result.kind === 'done') return result.isChanged;
+    const [kind, nextStep] = failures[result.kind];
+    throw new FailureError({
+      kind,
+      message: result.reason,
+      nextStep,
+      remedies: [{ kind: 'showStatus', cluster: this.#refusedBy }],
+    });
+  }
+
+  /** So that a status right after the operation agrees with it. */
+  async #awaitReports(isHeld: boolean, { signal }: Waiting): Promise<void> {
+    for (const { clusterId, nodeId } of this.#members)
+      await follow(this.#parts.nodes, { clusterId, timeoutMs: limitMs.reports, signal }, (now) =>
+        (maintenanceOf(now)?.nodeId === nodeId) === isHeld ? now : null,
+      );
+  }
+
+  #turnOf(member: StoredMember): NodeTurn {
+    const { agents, status } = this.#parts.nodes;
+    const about = { forNodeId: member.nodeId, timeoutMs: TURN_CALL_MS } as const;
+    const noted = (result: TurnResult) => {
+      if (result.kind !== 'done') this.#refusedBy = status(member.clusterId).cluster.name;
+      return result;
+    };
+    return {
+      take: async (wish) =>
+        noted(
+          (await this.#obstacleIn(member.clusterId)) ??
+            (await this.#ask(member, ({ hostId, nodeId }) =>
+              agents.call(hostId, 'takeTurn', { nodeId, ...about, ...wish }),
+            )),
+        ),
+      release: async (isForced, turnId) =>
+        noted(
+          await this.#ask(member, ({ hostId, nodeId }) =>
+            agents.call(hostId, 'releaseTurn', { nodeId, ...about, isForced, turnId }),
+          ),
+        ),
+    };
+  }
+
+  /** What the nodes cannot know. */
+  async #obstacleIn(clusterId: string): Promise<TurnRefusal | null> {
+    const { store, nodes, operations, refuseWhileHeld } = this.#parts;
+    const cluster = store.cluster(clusterId);
+    const { members } = nodes.status(clusterId);
+    const old = members.find(({ sample }) => sample !== null && sample.maintenance === undefined);
+    if (old)
+      return { kind: 'tooOld', reason: `${old.name} of ${cluster.name} runs a release that knows no maintenance.` };
+    const running = conflictOf(operations, { cluster });
+    if (running) return { kind: 'held', reason: `${cluster.name} is being worked on: ${running.title}.` };
+    return refuseWhileHeld(cluster).then(
+      () => null,
+      (error: unknown) => ({ kind: 'held', reason: failureOf(error).message }),
+    );
+  }
+
+  /** Asks the node itself if it works, or else another. */
+  #ask({ clusterId, nodeId }: StoredMember, call: (asked: MemberStatus) => Promise<TurnResult>): Promise<TurnResult> {
+    return askForTurn(this.#parts.nodes.status(clusterId), call, (one) => one.nodeId === nodeId);
+  }
+}

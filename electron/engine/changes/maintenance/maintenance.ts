@@ -1,0 +1,77 @@
+/** Puts a host into maintenance, and ends it. A second change of the host could release the turn that the first relies on. */
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import type { Hosts } from '../../hosts/registry/hosts.ts';
+import type { StoredMember } from '../../state/store/records.ts';
+import type { Looking } from '../runner/change.ts';
+import type { FleetChange, FleetContext, FleetStep } from '../runner/fleet-change.ts';
+import { HostTurns, type TurnParts } from './host-turns.ts';
+
+export type MaintenanceParts = FleetContext & TurnParts & { readonly hosts: Hosts };
+
+interface Order {
+  readonly hostId: string;
+  readonly waitMs: number;
+  readonly why: string | null;
+}
+
+interface Facts {
+  readonly host: string;
+  readonly members: readonly StoredMember[];
+}
+
+function observe({ hosts, store }: Looking<MaintenanceParts>, { hostId }: Order): Facts {
+  return { host: hosts.get(hostId).name, members: store.listMembersOnHost(hostId) };
+}
+
+export const enterMaintenance: FleetChange<Order & { readonly forMs: number }, Facts, MaintenanceParts> = {
+  name: 'enterMaintenance',
+  observe,
+  plan({ hostId, forMs, waitMs }, { host, members }) {
+    const about = { kind: 'hostMaintenance', title: `Put ${host} into maintenance`, hostIds: [hostId] } as const;
+    if (members.length === 0)
+      return { ...about, steps: [], outcome: () => `${host} has no node, so it may go down at any time.` };
+    const row = { hostId, host, step: 'Enter maintenance' };
+    const enter: FleetStep<MaintenanceParts> = {
+      title: row.step,
+      says: `${host}: take the maintenance lock of its clusters for ${formatDuration(forMs)}, and hand leadership over where its node leads`,
+      rows: [row],
+      async run({ parts, run }) {
+        await run.step(row, async (report) => {
+          const waiting = { waitMs, report, signal: run.signal };
+          const isNew = await new HostTurns(parts, members).take({ forMs, allowsDegraded: true }, waiting);
+          const detail = isNew ? null : 'it was in maintenance already, and a later deadline stays';
+          return { state: 'succeeded', detail };
+        });
+        run.recommend([{ kind: 'endMaintenance', host }]);
+      },
+    };
+    const outcome = `${host} is in maintenance for ${formatDuration(forMs)}. It leads no cluster and may go down.`;
+    return { ...about, steps: [enter], outcome: () => outcome };
+  },
+};
+
+export const endMaintenance: FleetChange<Order & { readonly isForced: boolean }, Facts, MaintenanceParts> = {
+  name: 'endMaintenance',
+  observe,
+  plan({ hostId, isForced, waitMs }, { host, members }) {
+    const row = { hostId, host, step: 'End maintenance' };
+    let wasHeld = false;
+    const end: FleetStep<MaintenanceParts> = {
+      title: row.step,
+      says: `${host}: release the maintenance lock${isForced ? '' : ' once its nodes have caught up'}`,
+      rows: [row],
+      run: ({ parts, run }) =>
+        run.step(row, async (report) => {
+          wasHeld = await new HostTurns(parts, members).release(isForced, { waitMs, report, signal: run.signal });
+          return { state: wasHeld ? 'succeeded' : 'unchanged', detail: null };
+        }),
+    };
+    return {
+      kind: 'hostMaintenance',
+      title: `End the maintenance of ${host}`,
+      hostIds: [hostId],
+      steps: [end],
+      outcome: () => (wasHeld ? `The maintenance of ${host} has ended.` : `${host} is not in maintenance.`),
+    };
+  },
+};

@@ -1,0 +1,200 @@
+/** Reboots hosts one after another. It reaches them only through `hostOf`, so its tests cannot reboot anything. */
+import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
+import type { RebootRequest } from '../../../contract/maintenance.ts';
+import { type Identity, isSameInstallation } from '../../state/computer/identity.ts';
+import { FailureError, failureOf, isAbort } from '../../state/failures/failure.ts';
+import type { FleetChange, FleetContext, FleetStep } from '../runner/fleet-change.ts';
+import type { HostTurns, Waiting } from './host-turns.ts';
+import { type Progress, type ProgressParts, readProgress, storeProgress } from './reboot-progress.ts';
+
+export interface RebootHost {
+  readonly hostId: string;
+  readonly name: string;
+  /** Synod has made it on this computer. */
+  readonly isOfLab: boolean;
+  readonly isInMaintenance: boolean;
+  identify(): Promise<Identity>;
+  /** Throws unless Synod has root there and can bring the nodes back. */
+  check(): Promise<void>;
+  /** The turns of all nodes that go down with it. */
+  turns(): Promise<Pick<HostTurns, 'take' | 'release'>>;
+  run(command: string, timeoutMs: number): Promise<void>;
+  /** Does nothing unless the host still has this boot id. */
+  reboot(bootId: string): Promise<void>;
+  /** Starts the nodes that do not start with the host. */
+  startNodes(): Promise<void>;
+}
+
+export interface RebootParts extends FleetContext, ProgressParts {
+  /** Contacts no host. Throws FailureError `notFound`. */
+  readonly hostOf: (hostId: string, signal?: AbortSignal) => RebootHost;
+  readonly ownIdentity: () => Identity;
+  /** Between two attempts to reach a host. */
+  readonly pause: (signal: AbortSignal) => Promise<void>;
+}
+
+type HostFacts = Pick<RebootHost, 'hostId' | 'name' | 'isInMaintenance'>;
+type RebootStep = FleetStep<RebootParts>;
+
+/** What a step on a host works with. */
+interface OnHost extends Waiting {
+  readonly parts: RebootParts;
+  readonly host: RebootHost;
+}
+
+export const reboot: FleetChange<RebootRequest, { hosts: HostFacts[]; before: Progress }, RebootParts> = {
+  name: 'reboot',
+  observe: (parts, order) => ({
+    hosts: [...new Set(order.hostIds)].map((hostId) => {
+      const { name, isInMaintenance } = parts.hostOf(hostId);
+      return { hostId, name, isInMaintenance };
+    }),
+    before: readProgress(parts, order),
+  }),
+  plan(order, { hosts, before }) {
+    const done = hosts.filter(({ hostId }) => before[hostId]?.isDone);
+    // The others would wait in vain for a host that has the turn.
+    const rank = (host: HostFacts) => 2 * Number(host.hostId in before) + Number(host.isInMaintenance);
+    const left = hosts.filter((host) => !done.includes(host)).sort((a, b) => rank(b) - rank(a));
+    const progress = { ...before };
+    const earlier = done.length === 0 ? '' : ` An earlier run had done ${namesOf(done)}.`;
+    return {
+      kind: 'hostReboot',
+      title: `Reboot ${hosts.length > 5 ? `${hosts.length} hosts` : namesOf(hosts)}`,
+      hostIds: hosts.map(({ hostId }) => hostId),
+      steps: [
+        ...left.filter(({ hostId }) => !(hostId in before)).map((host) => stepsOn(host, order)('Check', check)),
+        ...left.flatMap((host, at) => rebootOf(host, order, progress).map((step) => continued(step, left.slice(at)))),
+        { title: 'Forget the progress', run: ({ parts }) => storeProgress(parts, order, {}) },
+      ],
+      outcome: () => `Rebooted ${namesOf(hosts)}. All nodes there have caught up.${earlier}`,
+    };
+  },
+};
+
+const namesOf = (hosts: readonly HostFacts[]) => listed(hosts.map(({ name }) => name));
+
+/** Makes steps that are one row each. `action` returns the row's detail. */
+function stepsOn({ hostId, name }: HostFacts, { waitMs }: RebootRequest) {
+  return (title: string, action: (on: OnHost) => Promise<string> | Promise<void>): RebootStep => {
+    const row = { hostId, host: name, step: title };
+    return {
+      title,
+      says: `${name}: ${title.toLowerCase()}`,
+      rows: [row],
+      run: ({ parts, run }) =>
+        run.step(row, async (report) => {
+          const { signal } = run;
+          const detail = await action({ parts, host: parts.hostOf(hostId, signal), report, waitMs, signal });
+          return { state: 'succeeded', detail: detail ?? null };
+        }),
+    };
+  };
+}
+
+async function check(on: OnHost): Promise<void> {
+  bootIdOf(on, await on.host.identify());
+  await on.host.check();
+}
+
+/** Its steps add to `progress`, and store it. */
+function rebootOf(of: HostFacts, order: RebootRequest, progress: Progress): RebootStep[] {
+  const { command, forMs, allowsDegraded } = order;
+  const step = stepsOn(of, order);
+  const begun = progress[of.hostId];
+  let bootId = begun?.bootId ?? '';
+  const takeTurn = async (on: OnHost) => void (await (await on.host.turns()).take({ forMs, allowsDegraded }, on));
+  const runCommand = async ({ host }: OnHost, text: string) => {
+    await host.run(text, forMs);
+    return text;
+  };
+  const note = (title: string, isDone: boolean): RebootStep => ({
+    title,
+    run: ({ parts }) => storeProgress(parts, order, Object.assign(progress, { [of.hostId]: { bootId, isDone } })),
+  });
+  const preparation = [
+    step('Enter maintenance', async (on) => {
+      await takeTurn(on);
+      bootId = bootIdOf(on, await on.host.identify());
+    }),
+    ...(command === null ? [] : [step('Run the command', (on) => runCommand(on, command))]),
+    note('Note that the host is prepared', false),
+  ];
+  return [
+    ...(begun === undefined ? preparation : []),
+    step('Reboot', async (on) => {
+      if (bootIdOf(on, await awaitHost(on, null)) !== bootId) return 'it has booted since the earlier run';
+      // A node may have been stopped since the earlier run.
+      if (begun !== undefined) await on.host.check();
+      // The cluster may have lost a node while the command ran.
+      await takeTurn(on);
+      await on.host.reboot(bootId);
+      await awaitHost(on, bootId);
+      return 'it has booted';
+    }),
+    step('Catch up', async (on) => {
+      await on.host.startNodes();
+      await (await on.host.turns()).release(false, on);
+    }),
+    note('Note that the host is done', true),
+  ];
+}
+
+/** Its failure says which hosts are left. */
+function continued(step: RebootStep, left: readonly HostFacts[]): RebootStep {
+  return {
+    ...step,
+    async run(work) {
+      try {
+        await step.run(work);
+      } catch (error) {
+        if (isAbort(error)) throw error;
+        const failure = failureOf(error);
+        const nextStep = `${failure.nextStep} Then repeat the reboot: it continues with ${namesOf(left)}.`;
+        throw new FailureError({ ...failure, nextStep }, { cause: error });
+      }
+    },
+  };
+}
+
+/** Refuses the console's own computer under any name or address, and a container that shows its boot id. */
+function bootIdOf({ parts, host: { name, isOfLab } }: OnHost, seen: Identity): string {
+  const own = parts.ownIdentity();
+  const nextStep = 'Leave it out. To reboot it by hand, put it into maintenance first.';
+  if (seen.bootId === null)
+    throw new FailureError({
+      kind: 'badFacts',
+      message: `${name} shows no boot id, so its reboot could not be seen.`,
+      nextStep,
+    });
+  if (isOfLab || seen.bootId === own.bootId || isSameInstallation(seen, own))
+    throw new FailureError({
+      kind: 'ownComputer',
+      message: `${name} is the computer that this console runs on. Synod does not reboot it.`,
+      nextStep,
+    });
+  return seen.bootId;
+}
+
+/** Waits until the host answers with another boot id than `oldBootId`. */
+async function awaitHost({ parts, host, waitMs, report, signal }: OnHost, oldBootId: string | null): Promise<Identity> {
+  const { clock, pause } = parts;
+  const untilMs = clock() + waitMs;
+  for (;;) {
+    let problem = 'It has not gone down.';
+    try {
+      const seen = await host.identify();
+      if (seen.bootId !== null && seen.bootId !== oldBootId) return seen;
+    } catch (error) {
+      problem = failureOf(error).message;
+    }
+    if (clock() >= untilMs)
+      throw new FailureError({
+        kind: 'notBooted',
+        message: `${host.name} has not booted within ${formatDuration(waitMs)}. ${problem}`,
+        nextStep: 'Look at the machine, and bring it up.',
+      });
+    report.progress(0, 'waiting for the host');
+    await pause(signal);
+  }
+}

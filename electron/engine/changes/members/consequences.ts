@@ -1,0 +1,267 @@
+/** Computes from current observations how a change of members affects the quorum, and what prevents it. Pure. */
+import { majorityOf } from '../../../../cluster-node/contract/configuration.ts';
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import type { Labels } from '../../../contract/labels.ts';
+import type { MembersChange, QuorumAt } from '../../../contract/members.ts';
+import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
+import { emptySite } from '../../monitoring/status/leader-site.ts';
+import { wayWithoutQuorum } from '../../monitoring/status/lost-quorum.ts';
+import { maintenanceCautions } from '../../monitoring/status/maintenance.ts';
+import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
+import { hangingDisks } from '../../monitoring/status/node-words.ts';
+import { wayOut } from '../../monitoring/status/refused-data.ts';
+import { type PlacedVoter, placedVoters, risksIn, survivalOf } from '../../monitoring/status/survival.ts';
+import { type Advice, advice, joined, remediesOf } from '../../state/failures/pure/advice.ts';
+import type { StoredMember } from '../../state/store/records.ts';
+import { consentOf } from '../runner/consent.ts';
+import { hasOtherPorts } from './newcomer.ts';
+
+export interface Situation {
+  readonly change: MembersChange;
+  readonly status: ClusterStatus;
+  /** The member that leaves or moves. null: a node is only added. */
+  readonly member: StoredMember | null;
+  /** The new node of an earlier attempt. null: there is none. */
+  readonly begun: StoredMember | null;
+  /** Names of the host that gets a node, and of the host on which a node leaves or moves. null: there is none. */
+  readonly hosts: { readonly coming: string | null; readonly present: string | null };
+  /** Further changes follow, so racks and sites are not judged after this one. */
+  readonly isOneOfSeveral?: boolean;
+  /** The labels of the host that gets a node. */
+  readonly comingLabels?: Labels | undefined;
+  /** Reasons against the new node's host. */
+  readonly unfit: readonly Advice[];
+  /** Warnings about that host. */
+  readonly doubts?: readonly string[];
+}
+
+export function consequencesOf(input: Situation) {
+  const quorums = quorumsOf(input);
+  const worst = Math.min(...quorums.map(({ tolerates }) => tolerates));
+  const isMove = input.change.kind === 'move';
+  const stopsWrites = isMove && worst < 0;
+  const serving = input.status.working.filter((slot) => slot !== input.member?.memberSlot);
+  const voters = votersAfter(input);
+  const survival = isMove ? [] : survivalOf(voters);
+  const placing = [...risksIn(survival, 'Afterwards'), ...emptySite(input.status.cluster.settings?.leaderSite, voters)];
+  return {
+    title: titleOf(input),
+    refusals: [
+      ...input.unfit,
+      ...lateOptions(input),
+      ...refusalsOf(input, quorums),
+      ...besideMaintenance(input, quorums),
+    ],
+    warnings: [...warningsOf(input, quorums), ...(input.isOneOfSeveral ? [] : placing)],
+    survival,
+    quorums,
+    stopsWrites,
+    consent: consentOf(input.status, { outage: stopsWrites, serving }),
+  };
+}
+
+function votersAfter({ change, status, member, begun, hosts, comingLabels }: Situation): PlacedVoter[] {
+  const others = new Set([change.kind === 'move' ? null : member, begun].map((one) => one?.memberSlot));
+  const staying = placedVoters(status).filter(({ memberSlot }) => !others.has(memberSlot));
+  return hosts.coming === null ? staying : [...staying, { name: hosts.coming, labels: comingLabels, works: true }];
+}
+
+function titleOf({ change, status, member, hosts }: Situation): string {
+  const { name } = status.cluster;
+  const who = member?.name ?? 'a node';
+  switch (change.kind) {
+    case 'add':
+      return `Add a node on ${hosts.coming} to ${name}`;
+    case 'remove':
+      return `Remove ${who} from ${name}`;
+    case 'replace':
+      return isInPlace(change, member)
+        ? `Replace ${who} of ${name} by a new node on its own host ${hosts.coming}`
+        : `Replace ${who} of ${name} by a node on ${hosts.coming}`;
+    case 'move':
+      return `Move the data of ${who} of ${name}`;
+  }
+}
+
+function quorumsOf(input: Situation): QuorumAt[] {
+  const { change, status, member } = input;
+  const voters = status.voters.length;
+  const working = status.working.length;
+  const votes = member !== null && !member.isLeaving && status.voters.includes(member.memberSlot) ? 1 : 0;
+  const works = member !== null && status.working.includes(member.memberSlot) ? 1 : 0;
+  const at = (when: QuorumAt['when'], counts: { voters: number; working: number }): QuorumAt => {
+    const size = majorityOf(counts.voters);
+    return { when, ...counts, size, tolerates: counts.working - size };
+  };
+  const now = at('now', { voters, working });
+  const without = { voters: voters - votes, working: working - works };
+  const more = { voters: without.voters + 1, working: without.working + 1 };
+  switch (change.kind) {
+    case 'add':
+      return [now, at('after', { voters: voters + 1, working: working + 1 })];
+    case 'remove':
+      return [now, at('after', without)];
+    case 'replace': {
+      const both = { voters: voters + 1, working: working + 1 };
+      return [now, at('during', isOfLast(input) ? both : without), at('after', more)];
+    }
+    case 'move':
+      return [
+        now,
+        at('during', { voters, working: working - works }),
+        at('after', { voters, working: working - works + votes }),
+      ];
+  }
+}
+
+function refusalsOf(input: Situation, quorums: readonly QuorumAt[]): Advice[] {
+  const { change, status, member } = input;
+  if (change.kind === 'move') return moveRefusals(input, change.dataFolder);
+  const { name } = status.cluster;
+  const [now, ...later] = quorums;
+  if (now === undefined || now.tolerates < 0)
+    return [
+      {
+        text: `${name} ${isServing(status) === null ? 'is not known to have a quorum' : 'has no quorum now'}, and only a quorum can change its members. ${unheardOf(status, member) ?? 'Bring nodes back first.'}`,
+        ...remediesOf(nextStepsOf(status)),
+      },
+      ...[wayWithoutQuorum(status)].filter((way) => way !== null),
+    ];
+  if (later.some(({ voters }) => voters === 0))
+    return [
+      `${member?.name} is the last voter, and its data would go with it: ${change.kind === 'replace' ? 'replace it with a node on another host' : 'add a node on another host first'}.`,
+    ];
+  const short = later.find(({ tolerates }) => tolerates < 0);
+  if (short === undefined) return [];
+  const away = status.members.filter(
+    (one) =>
+      one.standing === 'voter' &&
+      one.alive !== null &&
+      one.nodeId !== member?.nodeId &&
+      !status.working.includes(one.memberSlot),
+  );
+  const who =
+    away.length > 0
+      ? `: ${listed(away.map((one) => one.name))} ${away.length === 1 ? 'is' : 'are'} not working now`
+      : '';
+  return [
+    {
+      text: `It would leave ${short.working} of ${short.voters} voters working, and ${short.size} are needed${who}. ${unheardOf(status, member) ?? 'Bring nodes back first.'}`,
+      ...remediesOf(nextStepsOf(status)),
+    },
+  ];
+}
+
+/** An unfinished move must first end at its original destination. */
+function moveRefusals({ status, member, hosts }: Situation, to: string | null): Advice[] {
+  if (member === null || hosts.present === null) return [];
+  const { moving, dataFolder, name } = member;
+  const say = (folder: string | null) => folder ?? 'its default folder';
+  if (member.isLeaving) return [`${name} was removed from the cluster.`];
+  if (moving !== null && moving.to !== to)
+    return [`The data of ${name} are half moved to ${say(moving.to)}: end that first, with that folder.`];
+  if (moving !== null) return [];
+  if (dataFolder === to) return [`The data of ${name} are in ${say(dataFolder)} already.`];
+  const service = status.members.find((one) => one.nodeId === member.nodeId)?.service;
+  const names = { cluster: status.cluster.name, node: name, host: hosts.present };
+  return service?.exitReason === 'dataRefused'
+    ? [joined([`${name} refuses its data, and would refuse a copy of them.`, wayOut(names)])]
+    : [];
+}
+
+/** A node in maintenance may go down at any moment, so a change must not make the quorum need it. */
+function besideMaintenance({ status, member }: Situation, [now, ...later]: readonly QuorumAt[]): Advice[] {
+  const [held] = maintenanceCautions(status);
+  const holder = status.members.find(({ nodeId }) => held?.nodeIds.includes(nodeId) && nodeId !== member?.nodeId);
+  if (!held || !holder || !status.working.includes(holder.memberSlot)) return [];
+  if (!now || now.tolerates <= 0 || later.every(({ tolerates }) => tolerates > 0)) return [];
+  const text = `Writes would depend on ${holder.name}. ${held.cause} End the maintenance first.`;
+  return [advice(text, ...(held.remedies ?? []))];
+}
+
+function warningsOf(input: Situation, quorums: readonly QuorumAt[]): string[] {
+  const { status, member, change } = input;
+  const [now] = quorums;
+  const during = quorums.find(({ when }) => when === 'during');
+  const after = quorums.find(({ when }) => when === 'after');
+  const warnings: string[] = [];
+  if (during && during.tolerates < 0)
+    warnings.push(
+      `Writes stop while ${member?.name} is down: ${during.working} of ${during.voters} voters would work.`,
+    );
+  else if (during && during.tolerates === 0) warnings.push('On the way no failure is tolerated.');
+  if (after && now && after.tolerates < now.tolerates)
+    warnings.push(
+      `Afterwards ${after.tolerates === 0 ? 'no failure is' : after.tolerates === 1 ? '1 failure is' : `${after.tolerates} failures are`} tolerated.`,
+    );
+  if (after && after.voters % 2 === 0 && change.kind !== 'move')
+    warnings.push(`${after.voters} voters tolerate no more failures than ${after.voters - 1}; use an odd number.`);
+  if (member?.former?.isRival)
+    warnings.push(
+      `${member.name} belongs to a second cluster, which another console has recovered. Its writes would be deleted.`,
+    );
+  else if (member?.former)
+    warnings.push(`The data of ${member.name} may be the last copy of writes that the recovery lacks.`);
+  warnings.push(...optionsOf(input), ...hangingDisks(status), ...(input.doubts ?? []));
+  const unheard = unheardOf(status, member);
+  if (unheard !== null) warnings.push(unheard);
+  return warnings;
+}
+
+/** The new node of an earlier attempt, if it is a member already. */
+function joinedNode({ status, begun }: Situation): StoredMember | null {
+  return status.members.some(({ nodeId, standing }) => nodeId === begun?.nodeId && standing !== 'outside')
+    ? begun
+    : null;
+}
+
+function lateOptions(input: Situation): string[] {
+  const { change } = input;
+  const node = joinedNode(input);
+  if (node === null || !('hostId' in change)) return [];
+  if ((change.dataFolder ?? node.dataFolder) === node.dataFolder && !hasOtherPorts(node, change)) return [];
+  return [
+    `${node.name} has joined already, with the ports ${node.peerPort} and ${node.clientPort} and its data in ${sayFolder(node.dataFolder)}. Continue with those. Afterwards, move the node for another folder, or replace it for other ports.`,
+  ];
+}
+
+/** Says so if the new node's folder is not the one that the operator may expect. */
+function optionsOf(input: Situation): string[] {
+  const { change, member, begun } = input;
+  if (!('hostId' in change) || joinedNode(input) !== null) return [];
+  const goTo = `The data of the new node go to ${sayFolder(change.dataFolder)}`;
+  if (begun !== null && begun.dataFolder !== change.dataFolder)
+    return [`${goTo}; the last attempt named ${sayFolder(begun.dataFolder)}.`];
+  if (!isInPlace(change, member)) {
+    const chosen = input.status.members.find(({ dataFolder }) => dataFolder);
+    if (change.dataFolder !== null || !chosen?.dataFolder) return [];
+    return [
+      `${goTo}, which may be on the system disk; ${chosen.name} has its data in ${chosen.dataFolder}. Name a folder to use a data disk.`,
+    ];
+  }
+  if (member.dataFolder !== change.dataFolder)
+    return [`${goTo}; those of ${member.name} were in ${sayFolder(member.dataFolder)}.`];
+  return change.dataFolder === null ? [] : [`${goTo}, where those of ${member.name} were.`];
+}
+
+/** True if the only voter is replaced on another host. The new node must then vote before the old one leaves. */
+export function isOfLast({ change, status, member }: Situation): boolean {
+  const isOnly = status.voters.length === 1 && status.voters[0] === member?.memberSlot;
+  return change.kind === 'replace' && isOnly && !isInPlace(change, member);
+}
+
+/** True if the new node is on the same host as the one that it replaces. */
+export function isInPlace(change: MembersChange, member: StoredMember | null): member is StoredMember {
+  return change.kind === 'replace' && change.hostId === member?.hostId;
+}
+
+export function sayFolder(folder: string | null): string {
+  return folder ?? "the place's own folder";
+}
+
+/** Nodes whose state is unknown, apart from this member. null: there are none. */
+function unheardOf(status: ClusterStatus, member: StoredMember | null): string | null {
+  const unheard = status.members.filter((one) => one.alive === null && one.nodeId !== member?.nodeId);
+  if (unheard.length === 0) return null;
+  return `${listed(unheard.map((one) => one.name))} ${unheard.length === 1 ? 'is' : 'are'} not reporting.`;
+}

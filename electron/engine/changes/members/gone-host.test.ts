@@ -1,0 +1,172 @@
+/** Tests forgetting hosts, with a store on disk and hosts that answer or not. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { FailureError } from '../../state/failures/failure.ts';
+import { asFounder, type StoredCluster, type StoredHost } from '../../state/store/records.ts';
+import { FleetStore } from '../../state/store/store.ts';
+import { forgetNodesOn } from './gone-host.ts';
+import { forgetLeftIn, recallLeft, rememberLeft } from './returned-host.ts';
+
+let dir: string;
+let store: FleetStore;
+const forgotten: string[] = [];
+const answering = new Set<string>();
+
+const hostOf = (number: number): StoredHost => ({
+  hostId: `h-0000000${number}`,
+  name: `db${number}`,
+  address: `192.0.2.${number}`,
+  port: 22,
+  user: 'ops',
+  auth: { kind: 'default' },
+  alias: null,
+  via: null,
+  transport: 'builtin',
+  origin: 'operator',
+  addedAtUnixMs: 0,
+  facts: null,
+  place: { machineId: `machine-${number}`, bootId: 'a', homeDevice: '1', homeInode: '2' },
+});
+const cluster: StoredCluster = {
+  clusterId: 'c-00000001',
+  name: 'orders',
+  origin: 'operator',
+  createdAtUnixMs: 0,
+  lifecycle: 'provisioned',
+  runtimeVersion: 'v24',
+  releaseVersion: '1',
+  heartbeatMs: 50,
+  electionTimeoutMs: 300,
+  place: 'home',
+  founders: [],
+};
+const putNode = (number: number, isLeaving = false) =>
+  store.putMember({
+    ...asFounder,
+    clusterId: cluster.clusterId,
+    hostId: hostOf(number).hostId,
+    nodeId: `n-0000000${number}`,
+    memberSlot: number,
+    name: `node-${number}`,
+    address: hostOf(number).address,
+    peerPort: 2380,
+    clientPort: 2379,
+    dataFolder: null,
+    isLeaving,
+  });
+
+beforeEach(() => {
+  dir = mkdtempSync(join(tmpdir(), 'synod-gone-'));
+  store = new FleetStore({ path: join(dir, 'fleet.db'), clock: () => 0 });
+  for (const number of [1, 2, 3]) store.putHost(hostOf(number));
+  store.putCluster(cluster);
+  for (const number of [1, 2, 3]) putNode(number);
+  forgotten.length = 0;
+  answering.clear();
+});
+afterEach(() => {
+  store.close();
+  rmSync(dir, { recursive: true });
+});
+
+const forget = (number: number, confirmName: string | null = `db${number}`) =>
+  forgetNodesOn(
+    {
+      store,
+      hosts: {
+        get: (hostId) => store.getHost(hostId) ?? hostOf(number),
+        gather: (hostId) => (answering.has(hostId) ? Promise.resolve() : Promise.reject(new Error('no route to host'))),
+      },
+      agents: { detach: () => Promise.resolve() },
+      forgetCluster: async (clusterId) => void forgotten.push(clusterId),
+    },
+    { hostId: hostOf(number).hostId, confirmName },
+  );
+const failureOf = (work: Promise<void>) =>
+  work.then(
+    () => null,
+    (error: unknown) => (error instanceof FailureError ? error.failure : null),
+  );
+
+it('keeps a host whose node a cluster counts on, and says how the cluster does without it', async () => {
+  const failure = await failureOf(forget(2));
+  expect(failure).toMatchObject({ kind: 'hostInUse' });
+  // The remedies must first name what makes the refused call work.
+  expect(failure?.remedies).toEqual([
+    { kind: 'removeNode', cluster: 'orders', node: 'node-2' },
+    { kind: 'replaceNode', cluster: 'orders', node: 'node-2' },
+    { kind: 'removeHost', host: 'db2' },
+    { kind: 'forgetHost', host: 'db2' },
+  ]);
+  expect(failure?.nextStep).not.toContain('destroy');
+});
+
+it('forgets one whose node was replaced, and the cluster goes on', async () => {
+  putNode(2, true);
+  expect(await failureOf(forget(2, null))).toMatchObject({ kind: 'notConfirmed' });
+  answering.add(hostOf(2).hostId);
+  expect(await failureOf(forget(2))).toMatchObject({ kind: 'hostAnswers' });
+  answering.clear();
+  await forget(2);
+  expect(store.listLeaving(cluster.clusterId)).toEqual([]);
+  expect(forgotten).toEqual([]);
+});
+
+it('forgets a cluster that was being destroyed with the last of its hosts', async () => {
+  store.putCluster({ ...cluster, lifecycle: 'destroying' });
+  await forget(1);
+  await forget(2);
+  expect(forgotten).toEqual([]);
+  await forget(3);
+  expect(forgotten).toEqual([cluster.clusterId]);
+});
+
+it('knows the nodes again of a host that comes back, to take them off it', async () => {
+  putNode(2, true);
+  await forget(2);
+  store.removeHost(hostOf(2).hostId);
+  const returned = { ...hostOf(2), hostId: 'h-00000009' };
+  store.putHost(returned);
+  expect(recallLeft(store, hostOf(3))).toEqual([]);
+  expect(recallLeft(store, returned)).toEqual([]);
+  expect(store.listLeaving(cluster.clusterId)).toMatchObject([{ name: 'node-2', hostId: returned.hostId }]);
+  expect(recallLeft(store, returned)).toEqual([]);
+});
+
+it('knows them by the path of the home if its inode has changed', async () => {
+  const withHome = (home: string, homeInode: string): StoredHost => ({
+    ...hostOf(2),
+    place: { machineId: 'machine-2', bootId: 'b', homeDevice: '1', homeInode },
+    facts: { home } as StoredHost['facts'],
+  });
+  putNode(2, true);
+  rememberLeft(store, withHome('/home/ops', '9'), store.listLeaving(cluster.clusterId));
+  store.removeMember('n-00000002');
+  recallLeft(store, withHome('/home/other', '11'));
+  expect(store.listLeaving(cluster.clusterId)).toEqual([]);
+  recallLeft(store, withHome('/home/ops', '132'));
+  expect(store.listLeaving(cluster.clusterId)).toMatchObject([{ name: 'node-2' }]);
+});
+
+it('knows a cluster again that was destroyed without the host, under a name that is free', async () => {
+  store.putCluster({ ...cluster, lifecycle: 'destroying' });
+  await forget(2);
+  store.removeCluster(cluster.clusterId);
+  store.putCluster({ ...cluster, clusterId: 'c-00000002' });
+  expect(recallLeft(store, hostOf(2))).toEqual([cluster.clusterId]);
+  expect(store.getCluster(cluster.clusterId)).toMatchObject({ name: cluster.clusterId, lifecycle: 'destroying' });
+  expect(store.listMembers(cluster.clusterId)).toMatchObject([{ name: 'node-2' }]);
+});
+
+it.for([
+  ['/state/lab', []],
+  ['/state/la', [cluster.clusterId]],
+] as const)('recalls no cluster from a home that was deleted: %s', ([deleted, recalled]) => {
+  const host = { ...hostOf(2), facts: { home: '/state/lab/host-2' } as StoredHost['facts'] };
+  rememberLeft(store, host, store.listMembersOnHost(host.hostId));
+  store.removeCluster(cluster.clusterId);
+  forgetLeftIn(store, deleted);
+  expect(recallLeft(store, host)).toEqual(recalled);
+});

@@ -1,0 +1,75 @@
+/** Forgets a host that will never answer again, with its nodes, if no cluster needs them any longer. */
+import type { Agents } from '../../hosts/agents/agents.ts';
+import { hostInUse, isGivenUp, wayToClean } from '../../hosts/registry/host-in-use.ts';
+import { unfinishedGeneration } from '../../monitoring/status/unfinished-order.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { advice, asNextStep, joined } from '../../state/failures/pure/advice.ts';
+import type { StoredHost, StoredMember } from '../../state/store/records.ts';
+import type { FleetStore } from '../../state/store/store.ts';
+import { refuseBeside } from '../runner/conflicts.ts';
+import { rememberLeft } from './returned-host.ts';
+
+export interface GoneHostParts {
+  readonly hosts: {
+    readonly get: (hostId: string) => StoredHost;
+    /** Rejects if the host does not answer. */
+    readonly gather: (hostId: string, signal: AbortSignal) => Promise<unknown>;
+  };
+  readonly store: FleetStore;
+  readonly agents: Pick<Agents, 'detach'>;
+  /** Called after the cluster's last node was forgotten. */
+  readonly forgetCluster: (clusterId: string) => Promise<void>;
+}
+
+/** Throws FailureError `notConfirmed`, `hostInUse`, `hostAnswers`. */
+export async function forgetNodesOn(
+  parts: GoneHostParts,
+  { hostId, confirmName }: { hostId: string; confirmName: string | null },
+): Promise<void> {
+  const { hosts, store, agents, forgetCluster } = parts;
+  const host = hosts.get(hostId);
+  const members = store.listMembersOnHost(hostId);
+  const counted = members.find((member) => !isGivenUp(store, member));
+  if (counted !== undefined) throw hostInUse(store, host, counted);
+  // Abandoning a recovery makes its former members members again.
+  for (const { clusterId } of members) refuseBeside(unfinishedGeneration(store.cluster(clusterId)));
+  if (confirmName !== host.name)
+    throw new FailureError({
+      kind: 'notConfirmed',
+      host: host.name,
+      message: `Files would stay on ${host.name} for good, and its name was not typed to confirm that.`,
+      nextStep: `Type ${host.name} to confirm.`,
+    });
+  await refuseWhereItAnswers(parts, host, members);
+  await agents.detach(hostId);
+  rememberLeft(store, host, members);
+  for (const { nodeId, clusterId } of members) {
+    store.removeMember(nodeId);
+    // Without this node, a destruction can no longer be abandoned.
+    store.putCluster({ ...store.cluster(clusterId), beforeDestroy: undefined });
+    if (store.listNodes(clusterId).length === 0) await forgetCluster(clusterId);
+  }
+}
+
+async function refuseWhereItAnswers(
+  { hosts, store }: Pick<GoneHostParts, 'hosts' | 'store'>,
+  { hostId, name }: StoredHost,
+  members: readonly StoredMember[],
+): Promise<void> {
+  const hasAnswered = await hosts.gather(hostId, new AbortController().signal).then(
+    () => true,
+    () => false,
+  );
+  if (!hasAnswered) return;
+  const ways = members.map((member) => wayToClean(store, member));
+  const remove = advice('It has no files of Synod. Remove it from the fleet in the usual way.', {
+    kind: 'removeHost',
+    host: name,
+  });
+  throw new FailureError({
+    kind: 'hostAnswers',
+    host: name,
+    message: `${name} answers, so it is not gone and can be cleaned. Nothing was changed.`,
+    ...asNextStep(ways.length === 0 ? remove : joined(ways)),
+  });
+}

@@ -1,0 +1,153 @@
+/**
+ * Adds a node to a running cluster: installs it, adds it as a learner, which does not vote, and makes it a voter when
+ * it has caught up. A failure on the way does not affect the cluster.
+ */
+
+import { FailureError } from '../../state/failures/failure.ts';
+import { loggedOf, type StoredMember } from '../../state/store/records.ts';
+import { capture } from '../install/cluster/phases.ts';
+import { type ClusterStep, type ClusterWork, rowsOn, WHOLE } from '../install/cluster/rollout.ts';
+import { HostApply, hostStepsOf, stepName } from '../install/host/host-apply.ts';
+import { requireCatchUp } from '../runner/catch-up.ts';
+import { headNow } from '../runner/follow.ts';
+import { enlist } from './enlist.ts';
+import { comingIn, type MembersFacts } from './facts.ts';
+import { newcomerOf, newcomerWish } from './newcomer.ts';
+import { memberIn, reconfigure } from './reconfigure.ts';
+import { handedOn, putMember } from './work.ts';
+
+const TAKE_IN = { ...WHOLE, step: 'Take in as a learner' };
+const PROMOTE = { ...WHOLE, step: 'Make it a voter' };
+
+export interface Joining
+  extends Record<'choose' | 'check' | 'enlist' | 'install' | 'takeIn' | 'start' | 'promote', ClusterStep> {
+  /** The new node. Known after `choose`. */
+  readonly node: () => StoredMember;
+  readonly needsLock: () => boolean;
+}
+
+/** The steps for the new node. `sequences.ts` puts them in order. */
+export function joining(facts: MembersFacts): Joining {
+  const { change, host } = comingIn(facts);
+  const [node, setNode] = handedOn<StoredMember>();
+  const [apply, setApply] = handedOn<HostApply>();
+  const rows = rowsOn([host], ...hostStepsOf('present', facts.cluster.place));
+  const catchUp = stepName(host, 'Catch up');
+  const begun = facts.status.members.find(({ nodeId }) => nodeId === facts.begun?.nodeId);
+  const isTakenIn = begun !== undefined && begun.standing !== 'outside';
+  const isRunning = begun?.alive === true;
+  const votes = begun?.standing === 'voter';
+  return {
+    node,
+    // `enlist` takes the lock itself, after it has stored the node, so that the node's host is locked too.
+    needsLock: () => false,
+    choose: {
+      title: 'Choose the new node',
+      risk: 'none',
+      run: async (work) => setNode(await newcomerOf(work, change)),
+    },
+    check: {
+      title: 'Check the host of the new node',
+      risk: 'none',
+      rows: rows.slice(0, 2),
+      run: async (work) => setApply(await checked(work, node())),
+    },
+    enlist: { title: 'Store the new node', risk: 'changesHost', run: (work) => enlist(work, node()) },
+    install: {
+      title: 'Install the new node',
+      risk: 'changesHost',
+      says: `${host.name}: put runtime, program, configuration and certificates of a new node there`,
+      isDone: isRunning,
+      rows: rows.slice(2, -2),
+      async run({ parts, cluster }) {
+        const keys = parts.keysOf(cluster.clusterId);
+        await keys.ensure();
+        await apply().useKeys(await keys.ofNode(node()));
+        await apply().put();
+      },
+    },
+    takeIn: {
+      title: TAKE_IN.step,
+      risk: 'changesHost',
+      says: 'take it into the configuration as a learner, which does not vote',
+      isDone: isTakenIn,
+      rows: [TAKE_IN],
+      run: (work) => takeIn(work, node()),
+    },
+    start: {
+      title: 'Start the new node',
+      risk: 'changesHost',
+      says: `${host.name}: start it, and wait until it has caught up`,
+      isDone: isRunning && votes,
+      rows: [...rows.slice(-2), catchUp],
+      async run({ parts: { nodes }, cluster: { clusterId }, run }) {
+        await apply().start();
+        await apply().verify();
+        const wanted = { clusterId, nodeId: node().nodeId, head: headNow(nodes.status(clusterId)), signal: run.signal };
+        await run.step(catchUp, (report) => requireCatchUp(nodes, { ...wanted, report }, 'was started'));
+      },
+    },
+    promote: {
+      title: PROMOTE.step,
+      risk: 'changesHost',
+      says: 'make it a voter',
+      isDone: votes,
+      rows: [PROMOTE],
+      done: () => `${node().name} votes.`,
+      run: (work) => promote(work, node()),
+    },
+  };
+}
+
+/** Checks the node's host, and records its state for the comparison after a removal. Throws FailureError. */
+async function checked(work: ClusterWork, member: StoredMember): Promise<HostApply> {
+  const { parts, claim, run, log } = work;
+  const at = { run, log, fence: claim.fence, isMidway: claim.isTaken };
+  const apply = new HostApply(parts, await newcomerWish(work, member), at);
+  await apply.check();
+  await capture(parts, [apply]);
+  return apply;
+}
+
+async function takeIn(work: ClusterWork, member: StoredMember): Promise<void> {
+  const { parts, cluster, run } = work;
+  await run.step(TAKE_IN, async () => {
+    const { nodeId, name } = member;
+    const { memberSlot: _, ...joining } = loggedOf(member);
+    const now = await reconfigure(
+      parts.nodes,
+      { clusterId: cluster.clusterId, signal: run.signal },
+      {
+        isDone: (configuration) => memberIn(configuration, nodeId) !== undefined,
+        change: { kind: 'addLearner', member: joining },
+        failed: `${name} could not be taken in`,
+      },
+    );
+    const memberSlot = memberIn(now, nodeId)?.memberSlot ?? member.memberSlot;
+    if (memberSlot !== member.memberSlot) {
+      putMember(work, { ...member, memberSlot });
+      throw new FailureError({
+        kind: 'changedMeanwhile',
+        message: `Somebody else changed the members of ${cluster.name} meanwhile: ${name} is member ${memberSlot}, not ${member.memberSlot}.`,
+        nextStep: 'Find out who did: another console, or somebody with an etcd client.',
+      });
+    }
+    return { state: 'succeeded', detail: `configuration ${now.configId}` };
+  });
+}
+
+async function promote({ parts, run, cluster }: ClusterWork, member: StoredMember): Promise<void> {
+  const { memberSlot, nodeId, name } = member;
+  await run.step(PROMOTE, async () => {
+    const { configId } = await reconfigure(
+      parts.nodes,
+      { clusterId: cluster.clusterId, signal: run.signal },
+      {
+        isDone: (now) => memberIn(now, nodeId)?.role === 'voter',
+        change: { kind: 'promote', memberSlot },
+        failed: `${name} could not be made a voter`,
+      },
+    );
+    return { state: 'succeeded', detail: `configuration ${configId}` };
+  });
+}

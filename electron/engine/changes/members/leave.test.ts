@@ -1,0 +1,35 @@
+import { expect, it } from 'vitest';
+import { failureOf } from '../../state/failures/failure.ts';
+import { ScriptedCluster } from '../actions/cluster-under-test.ts';
+import { cluster, nodes } from '../install/cluster/nodes-under-test.ts';
+import type { ClusterWork } from '../install/cluster/rollout.ts';
+import type { MembersFacts } from './facts.ts';
+import { leaving } from './leave.ts';
+
+it.for([
+  [{ hasStoodDown: true }, true, null],
+  [{ hasStoodDown: true }, false, 'consentOutdated'],
+  [{ hasStoodDown: false, isRival: true }, false, null],
+] as const)(
+  'a former member shown as %j, still of its old generation: %s, is refused with %s',
+  async ([former, isOld, kind]) => {
+    const host = { ...nodes[1]!.host, facts: { home: '/home/ops' } };
+    const member = { ...nodes[1]!.member, isLeaving: true, former };
+    const parts = {
+      nodes: new ScriptedCluster({ voters: 3 }),
+      hosts: { get: () => host, isReachable: () => true },
+      port: { connect() {}, run: async () => isOld },
+      store: { getMember: () => member, putMember() {} },
+    };
+    const { handOver } = leaving({ cluster, member, hosts: { present: host.name } } as unknown as MembersFacts, {
+      ifNotCleaned: 'fail',
+    });
+    const end = Promise.resolve(handOver.run({ parts, cluster, run: {} } as unknown as ClusterWork));
+    expect(
+      await end.then(
+        () => null,
+        (error) => failureOf(error).kind,
+      ),
+    ).toBe(kind);
+  },
+);

@@ -1,0 +1,216 @@
+/** Removes a node: first from the configuration, so that the cluster no longer needs it, then from its host. */
+
+import { wayToForget } from '../../hosts/registry/host-in-use.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+import {
+  type Advice,
+  advice,
+  asNextStep,
+  failureAsAdvice,
+  joined,
+  nextStepOf,
+  textOf,
+} from '../../state/failures/pure/advice.ts';
+import { asSentence } from '../../state/failures/pure/wording.ts';
+import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
+import { heirOf, runFailover } from '../actions/hand-over.ts';
+import { standDown } from '../generations/stand-down.ts';
+import { goneWish, prove } from '../install/cluster/removal.ts';
+import { type ClusterStep, type ClusterWork, rowsOn, WHOLE } from '../install/cluster/rollout.ts';
+import { HostApply, hostStepsOf } from '../install/host/host-apply.ts';
+import { changesSince, consentOutdated, presentFacts } from '../runner/consent.ts';
+import { follow } from '../runner/follow.ts';
+import { type MembersFacts, presentIn } from './facts.ts';
+import { memberIn, reconfigure } from './reconfigure.ts';
+import { clusterNow, handedOn, putMember } from './work.ts';
+
+const HAND_OVERS = 10;
+const REMOVE = { ...WHOLE, step: 'Remove from the cluster' };
+
+interface Cleaning {
+  /** A sentence that proves the host clean, after a space, or "". */
+  readonly proof: string;
+  /** Why files are left, and what to do. null: none are. */
+  readonly left: string | null;
+}
+
+interface Leaving extends Record<'handOver' | 'remove' | 'clean' | 'forget', ClusterStep> {
+  /** Known after `clean`. */
+  readonly cleaning: () => Cleaning;
+  readonly checkConsent: (work: ClusterWork, step: ClusterStep) => unknown;
+}
+
+/** The steps for the node that leaves. The host of a replaced node may be dead, which is only reported. */
+export function leaving(facts: MembersFacts, { ifNotCleaned }: { ifNotCleaned: 'fail' | 'report' }): Leaving {
+  const { member, host } = presentIn(facts);
+  const { cluster } = facts;
+  const [cleaning, setCleaning] = handedOn<Cleaning>();
+  const isOut = member.isLeaving && !member.isAbandoned;
+  return {
+    cleaning,
+    // Once the node is out of the configuration, the quorum does not depend on it.
+    checkConsent: (work, { risk }) => risk === 'stopsVoter' && checkConsent(work, member),
+    handOver: {
+      title: 'Hand leadership over',
+      risk: 'stopsVoter',
+      says: `hand leadership over if ${member.name} leads`,
+      isDone: isOut,
+      run: (work) => refuseNewRival(work, member).then(() => handOver(work, member)),
+    },
+    remove: {
+      title: REMOVE.step,
+      risk: 'stopsVoter',
+      says: `take ${member.name} out of the configuration`,
+      isDone: isOut,
+      rows: [REMOVE],
+      done: `${member.name} is out of ${cluster.name}.`,
+      run: (work) => remove(work, member),
+    },
+    clean: {
+      title: 'Delete the old node',
+      risk: 'touchesData',
+      says: `${host.name}: stop ${member.name} and delete it with its data, if the host is within reach`,
+      rows: rowsOn([host], ...hostStepsOf('gone', cluster.place)),
+      async run(work) {
+        try {
+          setCleaning({ proof: await takeOff(work, { ...member, isLeaving: true }), left: null });
+        } catch (error) {
+          if (ifNotCleaned === 'fail' || work.run.signal.aborted) throw error;
+          const failure = failureOf(error);
+          work.run.recommend(failure.remedies);
+          setCleaning({ proof: '', left: textOf(failureAsAdvice(failure)) });
+        }
+      },
+    },
+    forget: {
+      title: 'Forget the old node',
+      risk: 'none',
+      applies: () => cleaning().left === null,
+      run: ({ parts }) => parts.store.removeMember(member.nodeId),
+    },
+  };
+}
+
+/** If the node leads, hands leadership over first. After a FailureError, it is still a member. */
+export async function leave(work: ClusterWork, member: StoredMember): Promise<void> {
+  await handOver(work, member);
+  await remove(work, member);
+}
+
+async function remove(work: ClusterWork, member: StoredMember): Promise<void> {
+  const { parts, run, cluster } = work;
+  const { clusterId } = cluster;
+  const { memberSlot, nodeId, name } = member;
+  await run.step(REMOVE, async () => {
+    const { configId } = await reconfigure(
+      parts.nodes,
+      { clusterId, signal: run.signal },
+      {
+        isDone: (now) => memberIn(now, nodeId) === undefined,
+        change: { kind: 'remove', memberSlot },
+        failed: `${name} could not be removed`,
+      },
+    );
+    putMember(work, { ...member, isLeaving: true });
+    return { state: 'succeeded', detail: `configuration ${configId}` };
+  });
+}
+
+/** It takes no turn: the node stops only once it is no voter, and the leader refuses a removal that costs the quorum. */
+async function checkConsent({ parts, run, consent }: ClusterWork, member: StoredMember) {
+  if (consent === undefined) return;
+  const { clusterId } = consent;
+  const changesIn = (now: ClusterStatus) => {
+    const facts = presentFacts(now);
+    // The members were compared at the start. Since then, only this operation has changed them.
+    return changesSince({ ...consent, members: facts.members }, facts, now);
+  };
+  const wait = { clusterId, timeoutMs: limitMs.reports, signal: run.signal };
+  if (await follow(parts.nodes, wait, (now) => changesIn(now).length === 0 || null)) return;
+  const status = parts.nodes.status(clusterId);
+  throw consentOutdated(status, changesIn(status), `${member.name} was not removed.`);
+}
+
+/** Nobody watches a former member that has stood down, but another console may have recovered the cluster on it since. */
+async function refuseNewRival({ parts, cluster, run }: ClusterWork, member: StoredMember): Promise<void> {
+  if (!member.former?.hasStoodDown || !parts.hosts.isReachable(member.hostId)) return;
+  const outdated = { cluster, member, generation: generationOf(cluster) };
+  // The deletion reports a host that cannot be asked.
+  if ((await standDown(parts, outdated, { signal: run.signal }).catch(() => null)) !== 'rival') return;
+  const change = `Another console has recovered ${cluster.name} on ${member.name}, which may have taken writes since.`;
+  throw consentOutdated(parts.nodes.status(cluster.clusterId), [change], `${member.name} was not removed.`);
+}
+
+/** Hands over again if the node has become leader again meanwhile. */
+export async function handOver({ parts, run, cluster }: ClusterWork, member: StoredMember): Promise<void> {
+  const { clusterId } = cluster;
+  const wait = { clusterId, timeoutMs: limitMs.reports, signal: run.signal };
+  for (let tries = 1; parts.nodes.status(clusterId).leader?.memberSlot === member.memberSlot; tries++) {
+    const before = parts.nodes.status(clusterId);
+    // A node that has just become a voter may not have reported that yet.
+    const heir = await follow(parts.nodes, wait, (now) => heirOf(now, member.memberSlot)?.nodeId ?? null);
+    if (heir === null) throw noHeir(member);
+    try {
+      await runFailover(parts.nodes, run, { clusterId, target: heir });
+      return;
+    } catch (error) {
+      const hasMoved = error instanceof FailureError && ['notLeader', 'transferFailed'].includes(error.failure.kind);
+      if (!hasMoved || tries === HAND_OVERS) throw error;
+      await follow(parts.nodes, wait, (now) =>
+        now.leader !== null && now.leader.ballot !== before.leader?.ballot ? now : null,
+      );
+    }
+  }
+}
+
+function noHeir({ name }: StoredMember): FailureError {
+  return new FailureError({
+    kind: 'noHeir',
+    message: `${name} leads, and no other node can take over now.`,
+    nextStep: 'Bring back another node, then run this again.',
+  });
+}
+
+/** Like `takeOff`, then forgets the node. */
+export async function clean(work: ClusterWork, member: StoredMember): Promise<void> {
+  await takeOff(work, member);
+  work.parts.store.removeMember(member.nodeId);
+}
+
+export function removeAgain(cluster: StoredCluster, member: StoredMember): Advice {
+  return advice('Then remove the node again, which cleans the host.', {
+    kind: 'removeNode',
+    cluster: cluster.name,
+    node: member.name,
+  });
+}
+
+/** Removes the node's files. Returns one sentence that proves it, or "". Throws FailureError `notCleaned`. */
+async function takeOff(work: ClusterWork, member: StoredMember): Promise<string> {
+  const { parts, claim, run, log, cluster } = work;
+  const wish = goneWish(parts, clusterNow(work), member);
+  const apply = new HostApply(parts, wish, { run, log, fence: claim.fenceOfLeaving, isMidway: true });
+  try {
+    await apply.check();
+    await apply.remove();
+    await apply.verify();
+    const proof = await prove(parts, apply);
+    return proof === null ? '' : ` ${proof}`;
+  } catch (error) {
+    if (run.signal.aborted) throw error;
+    const failure = failureOf(error);
+    const { hostId, name } = wish.host;
+    const otherwise = parts.hosts.isReachable(hostId) ? [] : [wayToForget(name)];
+    throw new FailureError(
+      {
+        ...failure,
+        kind: 'notCleaned',
+        message: `${member.name} is out of ${cluster.name}, and ${name} is not cleaned: ${asSentence(failure.message)}`,
+        ...asNextStep(joined([nextStepOf(failure), removeAgain(cluster, member)]), ...otherwise),
+      },
+      { cause: error },
+    );
+  }
+}

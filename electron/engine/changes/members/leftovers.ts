@@ -1,0 +1,132 @@
+/**
+ * What becomes of changes that did not finish. An apply removes the nodes that were abandoned, and ends
+ * half a move on the side that has all the data.
+ */
+import type { ClusterPlan } from '../../../contract/clusters.ts';
+import type { HostPlan } from '../../../contract/plan.ts';
+import type { ClusterKeys } from '../../state/certificates/cluster-keys.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
+import type { FleetStore } from '../../state/store/store.ts';
+import { shouldServe, startedMembers } from '../install/cluster/phases.ts';
+import { onAllHosts } from '../install/cluster/rollout.ts';
+import type { ClusterContext } from '../install/host/context.ts';
+import { followWork } from '../runner/work-watch.ts';
+import { sayFolder } from './consequences.ts';
+import { clean, leave } from './leave.ts';
+import { asOnHost, finishMove, undoMove, wishOf } from './move-folders.ts';
+import { putMember } from './work.ts';
+
+/** The previous engine may have been killed while it was provisioning. Marks these clusters, so that they can be resumed. */
+export function markInterrupted(store: FleetStore): void {
+  for (const cluster of store.listClusters())
+    if (cluster.lifecycle === 'provisioning') store.putCluster({ ...cluster, lifecycle: 'incomplete' });
+}
+
+/** Stores what is no longer wanted: these nodes and the settings that were not applied, or the replacement of certificates. */
+export async function abandonIn(
+  { store, keys }: { store: FleetStore; keys: ClusterKeys },
+  clusterId: string,
+  what: readonly string[] | 'certificates',
+): Promise<void> {
+  if (what === 'certificates') {
+    await keys.giveUpRotation(store.listMembers(clusterId).map(({ nodeId }) => nodeId));
+    store.putCluster({ ...store.cluster(clusterId), lifecycle: 'incomplete' });
+    return;
+  }
+  store.transaction(() => {
+    for (const member of store.listMembers(clusterId))
+      if (what.includes(member.nodeId)) store.putMember({ ...member, isLeaving: true, isAbandoned: true });
+    const { lastApplied, ...cluster } = store.cluster(clusterId);
+    store.putCluster({ ...cluster, ...lastApplied });
+  });
+}
+
+const abandonedIn = (store: FleetStore, clusterId: string) =>
+  store.listLeaving(clusterId).filter(({ isAbandoned }) => isAbandoned);
+
+/** The nodes that are half moved or abandoned. */
+export function leftoversIn(store: FleetStore, clusterId: string): StoredMember[] {
+  return [...store.listMembers(clusterId).filter(({ moving }) => moving !== null), ...abandonedIn(store, clusterId)];
+}
+
+/** The preview's lines for `putMovedDataBack` and `removeLeftovers`. */
+export function sayLeftovers(leftovers: readonly StoredMember[]): Record<'putBack' | 'remove', string[]> {
+  const isUndone = ({ isAbandoned, moving }: StoredMember) => !isAbandoned && !moving?.isCopied;
+  return {
+    putBack: leftovers
+      .filter(isUndone)
+      .map(({ name }) => `undo the unfinished move of ${name}, unless it already uses the copy`),
+    remove: leftovers
+      .filter((one) => !isUndone(one))
+      .map(({ name, isAbandoned }) =>
+        isAbandoned ? `remove the abandoned ${name} with its data` : `delete the old copy of the moved ${name}`,
+      ),
+  };
+}
+
+/** The plan with one more step for each leftover. */
+export function withLeftovers(plan: ClusterPlan, parts: ClusterContext, { clusterId }: StoredCluster): ClusterPlan {
+  const left = leftoversIn(parts.store, clusterId);
+  const hosts = new Map(plan.hosts.map((host) => [host.hostId, host]));
+  for (const member of left) {
+    const { hostId, name } = parts.hosts.get(member.hostId);
+    const known = hosts.get(hostId) ?? { hostId, host: name, steps: [], hints: [] };
+    hosts.set(hostId, { ...known, steps: [...known.steps, stepFor(member)] });
+  }
+  return { ...plan, hosts: [...hosts.values()], changes: plan.changes + left.length };
+}
+
+function stepFor({ name, moving, isAbandoned }: StoredMember): HostPlan['steps'][number] {
+  const step = { phase: 'Unfinished change', kind: 'node', target: name, diff: null };
+  if (isAbandoned || moving === null)
+    return { ...step, change: 'remove', why: 'it was abandoned: it leaves the cluster, and its data are deleted' };
+  const [kept, dropped] = moving.isCopied ? [moving.to, moving.from] : [moving.from, moving.to];
+  const unless = moving.isCopied ? '' : ', unless the node already uses it';
+  const why = `its move did not finish: the data stay in ${sayFolder(kept)}, the copy in ${sayFolder(dropped)} is deleted${unless}`;
+  return { ...step, change: 'update', why };
+}
+
+export const countLeftovers = onAllHosts('none', {
+  title: 'Count the leftovers',
+  run: (rollout) => (rollout.changes += leftoversIn(rollout.parts.store, rollout.cluster.clusterId).length),
+});
+
+export const putMovedDataBack = onAllHosts('touchesData', {
+  title: 'Put half moved data back',
+  async run(work) {
+    for (const one of work.hosts.filter(({ wish }) => wish.member.moving?.isCopied === false)) {
+      const member = await asOnHost(work, one.wish.member);
+      if (member.moving?.isCopied) {
+        putMember(work, member);
+        one.aimAt(await wishOf(work, member));
+      } else await undoMove(work, member);
+      await one.lookAgain();
+    }
+  },
+});
+
+export const removeLeftovers = onAllHosts('touchesData', {
+  title: 'Remove abandoned nodes and old copies',
+  applies: shouldServe,
+  async run(work) {
+    const { parts, cluster, run } = work;
+    const wait = { clusterId: cluster.clusterId, timeoutMs: limitMs.start, signal: run.signal };
+    // The old copy stays until the node has shown that it works with the new one. The others may be a quorum earlier.
+    for (const member of startedMembers(work).filter(({ moving }) => moving?.isCopied)) {
+      const works = await followWork(parts.nodes, wait, ({ working }) => working.includes(member.memberSlot) || null);
+      if (works) await finishMove(work, member);
+    }
+    for (const member of abandonedIn(parts.store, cluster.clusterId)) {
+      await leave(work, member);
+      // From here on it is a removed node like any other, so a host that never answers holds up no further apply.
+      const { isAbandoned: _, ...removed } = member;
+      await clean(work, removed).catch((error: unknown) => {
+        if (run.signal.aborted) throw error;
+        parts.store.putMember(removed);
+        run.recommend(failureOf(error).remedies);
+      });
+    }
+  },
+});

@@ -1,0 +1,77 @@
+/**
+ * Adds, removes, replaces and moves members, one at a time, while the cluster is running. The desired state is stored
+ * before any host is changed, and each step first checks whether it was already done. So the same order continues an
+ * interrupted change.
+ */
+import type { MembersChange, MembersPreview } from '../../../contract/members.ts';
+import type { Operation } from '../../../contract/model.ts';
+import type { ProvisioningParts } from '../install/cluster/rollout.ts';
+import { planChange, previewOfPlan } from '../runner/admission.ts';
+import type { Accepted, Change, Looking, Plan } from '../runner/change.ts';
+import { beginChange } from '../runner/runner.ts';
+import { consequencesOf } from './consequences.ts';
+import { type MembersFacts, type MembersOrder, observeMembers } from './facts.ts';
+import { moving } from './move.ts';
+import { adding, removing, replacing } from './sequences.ts';
+import { readRecord, type Sequence } from './work.ts';
+
+export const membersChanges = {
+  add: changeOf('addNode', adding),
+  remove: changeOf('removeNode', removing),
+  replace: changeOf('replaceNode', replacing),
+  move: changeOf('moveNode', moving),
+} satisfies Record<MembersChange['kind'], unknown>;
+
+function changeOf(
+  name: string,
+  sequenceOf: (facts: MembersFacts) => Sequence,
+): Change<MembersOrder, MembersFacts, ProvisioningParts> {
+  return { name, observe: observeMembers, plan: (_, facts) => planOf(facts, sequenceOf(facts)) };
+}
+
+function planOf(facts: MembersFacts, sequence: Sequence): Plan<ProvisioningParts> {
+  const { change, cluster, member, behind, missingKey } = facts;
+  const { title, refusals, warnings, consent } = consequencesOf(facts);
+  const deleted = change.kind === 'move' ? null : member;
+  return {
+    kind: 'membersChange',
+    title,
+    cluster,
+    nodeId: member?.nodeId ?? null,
+    previewsConflicts: true,
+    // If another console has changed the cluster, all other refusals may rest on outdated knowledge.
+    ...(behind === null ? { refusals } : { refusals: [behind], unfinished: 'judged' }),
+    warnings,
+    consent,
+    confirms: deleted && {
+      name: deleted.name,
+      refusal: `${deleted.name} would be deleted with its data, and its name was not typed to confirm that.`,
+    },
+    // A move issues no certificate.
+    obstacle: change.kind === 'move' ? null : missingKey,
+    lock: 'majority',
+    ...sequence,
+    steps: [readRecord, ...sequence.steps],
+  };
+}
+
+/** `askedBy`: the running operation that asks for the change. Throws FailureError `notFound`. */
+export async function previewMembers(
+  parts: Looking<ProvisioningParts>,
+  order: MembersOrder,
+  askedBy?: string,
+): Promise<MembersPreview> {
+  const { facts, plan } = await planChange(parts, membersChanges[order.kind], { order, askedBy });
+  const { quorums, survival, stopsWrites } = consequencesOf(facts);
+  return { ...previewOfPlan(plan), ...(survival.length > 0 && { survival }), quorums, stopsWrites };
+}
+
+export type MembersRequest = Accepted & { readonly change: MembersChange };
+
+/** Throws FailureError `refused`, `consentOutdated`, `notConfirmed`, `notAgreed`, `notFound`, `noAuthorityKey`. */
+export function beginMembersChange(
+  parts: ProvisioningParts,
+  { change, ...accepted }: MembersRequest,
+): Promise<Operation> {
+  return beginChange(parts, membersChanges[change.kind], { ...accepted, order: change });
+}

@@ -1,0 +1,193 @@
+/** What a move does with the folders on the node's host. */
+import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import type { FailureKind } from '../../../contract/failure-kinds.ts';
+import { loginFor } from '../../hosts/port/host-port.ts';
+import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { dataFoldersOf, type StoredMember } from '../../state/store/records.ts';
+import { wishesOf } from '../install/cluster/planning.ts';
+import type { ClusterWork } from '../install/cluster/rollout.ts';
+import { takeCapture } from '../install/host/capture.ts';
+import { closedFolder, closedFolderFinding } from '../install/host/closed-folder.ts';
+import { stepName } from '../install/host/host-apply.ts';
+import type { HostWish } from '../install/host/host-wish.ts';
+import { placeOf } from '../install/host/look.ts';
+import { dataDirOf } from '../install/plan/desired.ts';
+import {
+  COPY_LIMITS,
+  checkRoom,
+  configuredDataDir,
+  type MoveAction,
+  type MoveFolders,
+  moveFolder,
+  NO_ROOM,
+  THERE_IS_SOMETHING,
+} from './move-scripts.ts';
+import { clusterNow, putMember } from './work.ts';
+
+export const MOVE_STEPS = {
+  room: 'Room for the data',
+  copy: 'Copy the data',
+  forget: 'Delete the old copy',
+  undo: 'Put the data back',
+};
+
+export interface Move {
+  /** As it was before this run. */
+  readonly member: StoredMember;
+  readonly moving: NonNullable<StoredMember['moving']>;
+  readonly place: HostPlace;
+  readonly folders: MoveFolders;
+}
+
+/**
+ * Finds out how far an earlier run has got, and whether the rest can be done. Records the host's state for the
+ * comparison after a removal. `to`: see `dataFolder`. Throws FailureError.
+ */
+export async function checkMove(work: ClusterWork, stored: StoredMember, to: string | null): Promise<Move> {
+  const { parts, cluster, run } = work;
+  const member = await asOnHost(work, stored);
+  const { home } = (await parts.hosts.gather(member.hostId, run.signal, { again: true })).facts;
+  const place = placeOf(cluster, home);
+  const moving = member.moving ?? { from: member.dataFolder, to, isCopied: false };
+  const move = { member, moving, place, folders: foldersOf(place, member, moving) };
+  if (!moving.isCopied) {
+    await refuseClosed(work, member, moving.to);
+    await script(work, move, { step: MOVE_STEPS.room, action: null, what: `look for room for ${move.folders.new}` });
+  }
+  await takeCapture(parts, {
+    hostId: member.hostId,
+    place,
+    home,
+    dataFolders: dataFoldersOf({ ...member, moving }),
+    nowUnixMs: parts.clock(),
+    isUntouched: false,
+  });
+  return move;
+}
+
+/** The node must be stopped. Throws FailureError. */
+export function copyData(work: ClusterWork, move: Move): Promise<void> {
+  const what = `copy ${move.folders.old} to ${move.folders.new}`;
+  return script(work, move, { step: MOVE_STEPS.copy, action: { kind: 'copy' }, what });
+}
+
+/**
+ * The member with its move as far as its host shows it. A console that adopted the cluster may know less, because the
+ * record does not reach every host and needs the authority's key.
+ */
+export async function asOnHost({ parts, cluster, run }: ClusterWork, member: StoredMember): Promise<StoredMember> {
+  const { moving } = member;
+  if (moving === null || moving.isCopied) return member;
+  const { signal } = run;
+  const { facts } = await parts.hosts.gather(member.hostId, signal);
+  const folders = foldersOf(placeOf(cluster, facts.home), member, moving);
+  const used = await parts.port.read(configuredDataDir, folders.config, { login: loginFor(cluster, member), signal });
+  if (used !== folders.new) return member;
+  return { ...member, dataFolder: moving.to, moving: { ...moving, isCopied: true } };
+}
+
+function foldersOf(place: HostPlace, member: StoredMember, { from, to }: Move['moving']): MoveFolders {
+  const folderOf = (dataFolder: string | null) => dataDirOf({ place, member, dataFolder });
+  const { config } = place.node(member.nodeId);
+  return { old: folderOf(from), new: folderOf(to), config, isBegun: member.moving !== null };
+}
+
+/** As the store has the member now. */
+export async function wishOf(work: ClusterWork, { nodeId, clusterId }: StoredMember): Promise<HostWish> {
+  const wishes = await wishesOf(work.parts, clusterNow(work), work.parts.store.listMembers(clusterId));
+  const wish = wishes.find(({ member }) => member.nodeId === nodeId);
+  if (wish === undefined) throw new Error(`${nodeId} is no member`);
+  return wish;
+}
+
+/** The node must work with the new folder. Throws FailureError. */
+export function finishMove(work: ClusterWork, member: StoredMember): Promise<void> {
+  return endMove(work, member, ({ old }) => ({
+    step: MOVE_STEPS.forget,
+    action: { kind: 'delete', isChosen: member.moving?.from !== null },
+    what: `delete ${old}.moved`,
+  }));
+}
+
+/** The copy must not be in use yet. Throws FailureError. */
+export function undoMove(work: ClusterWork, member: StoredMember): Promise<void> {
+  return endMove(work, member, (folders) => ({
+    step: MOVE_STEPS.undo,
+    action: { kind: 'undo', isChosen: member.moving?.to !== null },
+    what: `put ${folders.old} back`,
+  }));
+}
+
+async function endMove(work: ClusterWork, member: StoredMember, scriptFor: (folders: MoveFolders) => HostScript) {
+  const { moving } = member;
+  if (moving === null) return;
+  const { facts } = await work.parts.hosts.gather(member.hostId, work.run.signal);
+  const place = placeOf(work.cluster, facts.home);
+  const folders = foldersOf(place, member, moving);
+  await script(work, { member, moving, place, folders }, scriptFor(folders));
+  putMember(work, { ...member, moving: null });
+}
+
+/** Throws FailureError if the node could not start on a copy in this folder. */
+async function refuseClosed({ parts, cluster, run }: ClusterWork, member: StoredMember, to: string | null) {
+  if (cluster.place !== 'system' || to === null) return;
+  const { signal } = run;
+  const host = parts.hosts.get(member.hostId);
+  const closed = closedFolderFinding(
+    await parts.port.read(closedFolder, to, { login: loginFor(cluster, host), signal }),
+    to,
+  );
+  if (closed === null) return;
+  const message = `${closed.found}. Nothing was changed.`;
+  throw new FailureError({ kind: 'noRights', host: host.name, message, nextStep: closed.nextStep ?? '' });
+}
+
+interface HostScript {
+  readonly step: string;
+  readonly what: string;
+  /** null: only checks for room, before the lock is taken. */
+  readonly action: MoveAction | null;
+}
+
+async function script(work: ClusterWork, { member, place, folders }: Move, at: HostScript): Promise<void> {
+  const { parts, cluster, claim, run, log } = work;
+  const host = parts.hosts.get(member.hostId);
+  await run.step(stepName(host, at.step), async () => {
+    const { action, what } = at;
+    const call = {
+      login: loginFor(cluster, host),
+      signal: run.signal,
+      log,
+      what,
+      ...(action?.kind === 'copy' && { limits: COPY_LIMITS }),
+    };
+    try {
+      const detail = await (action === null
+        ? parts.port.read(checkRoom, folders, call)
+        : parts.port.run(moveFolder, { folders, action, fence: claim.fence(place) }, call));
+      return { state: 'succeeded', detail };
+    } catch (error) {
+      throw failureOfScript(error, { host: host.name, what: at.what });
+    }
+  });
+}
+
+function failureOfScript(error: unknown, { host, what }: { host: string; what: string }): unknown {
+  if (!(error instanceof SshError) || error.kind !== 'commandFailed') return error;
+  const { exitCode, stderr } = error;
+  const said = (stderr ?? '').trim().split('\n').at(-1) ?? '';
+  const kinds: Record<number, FailureKind> = { [NO_ROOM]: 'diskFull', [THERE_IS_SOMETHING]: 'foreignFiles' };
+  return new FailureError(
+    {
+      kind: kinds[exitCode ?? 0] ?? 'stepFailed',
+      host,
+      exitCode,
+      stderr,
+      command: `sh -s (${what})`,
+      message: `${host}: ${said || 'it did not say why'}.`,
+      nextStep: 'Fix that on the host, then run this again. It continues where it stopped.',
+    },
+    { cause: error },
+  );
+}

@@ -1,0 +1,195 @@
+/**
+ * Shell scripts for moving a node's data. Paths are absolute. Each script is one run of `/bin/sh` and can be
+ * repeated.
+ *
+ * The old folder is renamed first. From then on, `OLD.moved` has the valid data until it is deleted. If the node is
+ * started meanwhile, it finds no data and refuses to run. It only leaves a lock file in `OLD`.
+ * So if `OLD` has a superblock, an `OLD.moved` next to it is left from an earlier move and lacks the latest votes.
+ * Once the node's configuration names the new folder, that one has the latest votes, whatever any record says.
+ */
+
+import { noOutput, type ReadingScript, type Script } from '../../hosts/port/script.ts';
+import { diskFunction } from '../../hosts/registry/disk.ts';
+import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+import { fenceLines, type LockFence } from '../install/host/lock-fence.ts';
+
+/** Additional exit codes of the scripts. */
+export const NO_ROOM = 81;
+export const THERE_IS_SOMETHING = 82;
+
+export interface MoveFolders {
+  readonly old: string;
+  readonly new: string;
+  /** The node's configuration file. */
+  readonly config: string;
+  /** The new folder may contain files of an earlier attempt. */
+  readonly isBegun: boolean;
+}
+
+/** `isChosen`: the folder that is given up was chosen by the operator, so its empty parents go too. */
+export type MoveAction = { readonly kind: 'copy' } | { readonly kind: 'undo' | 'delete'; readonly isChosen: boolean };
+
+/** The sync of the whole copy uses no CPU, and giving up would leave the node down. */
+export const COPY_LIMITS = { patienceMs: 6 * 3_600_000 };
+const lastLine = (stdout: string) => stdout.trim().split('\n').at(-1) ?? '';
+
+/** Takes the path of the node's configuration. Returns "" if it has none. */
+export const configuredDataDir: ReadingScript<string, string> = {
+  name: 'configuredDataDir',
+  effect: 'reads',
+  shell: configuredScript,
+  read: (stdout) => stdout.trim(),
+};
+
+/** Returns the sizes, as text. */
+export const checkRoom: ReadingScript<MoveFolders, string> = {
+  name: 'checkRoom',
+  effect: 'reads',
+  shell: roomScript,
+  read: lastLine,
+};
+
+/** Returns what was done, as text. A copy needs `COPY_LIMITS`. */
+export const moveFolder: Script<{ folders: MoveFolders; action: MoveAction; fence: LockFence }, string> = {
+  name: 'moveFolder',
+  effect: 'changes',
+  shell: ({ folders, action, fence }) => `${fenceLines(fence)}\n${scriptOf(action, folders)}`,
+  read: lastLine,
+};
+
+export const removeEmptyFolders: Script<readonly string[]> = {
+  name: 'removeEmptyFolders',
+  effect: 'changes',
+  limits: { patienceMs: limitMs.doubtfulDisk },
+  shell: (paths) => `rmdir -- ${paths.map(shellQuote).join(' ')} 2>/dev/null || true\n`,
+  read: noOutput,
+};
+
+function scriptOf(action: MoveAction, folders: MoveFolders): string {
+  if (action.kind === 'copy') return copyScript(folders);
+  return action.kind === 'undo' ? undoScript(folders, action) : deleteScript(folders.old, action);
+}
+
+/** Prints the data folder that the node is configured for, or nothing if it has no configuration. Changes nothing. */
+export function configuredScript(config: string): string {
+  return `config=${shellQuote(config)}
+named=
+[ ! -e "$config" ] || named=$(sed -n 's/.*"dataDir" *: *"\\([^"]*\\)".*/\\1/p' "$config") || exit 1
+case $named in /* | '') echo "$named" ;; *) echo "$(dirname "$config")/$named" ;; esac
+`;
+}
+
+function head({ old, new: wanted, config }: Omit<MoveFolders, 'isBegun'>): string {
+  return `set -eu
+umask 077
+old=${shellQuote(old)}
+new=${shellQuote(wanted)}
+configured() {
+${configuredScript(config)}}
+used=$(configured)
+[ "$used" != "$new" ] || { echo "the node already uses $new" >&2; exit ${THERE_IS_SOMETHING}; }
+truth=$old
+[ ! -d "$old.moved" ] || truth=$old.moved
+if [ -d "$old.moved" ] && [ -e "$old/superblock" ]; then
+  echo "$old.moved is an outdated copy from an earlier move; delete it" >&2; exit ${THERE_IS_SOMETHING}
+fi
+case "$new/" in "$old"/*) echo "$new is inside of $old" >&2; exit ${THERE_IS_SOMETHING} ;; esac
+[ -d "$truth" ] && [ ! -L "$truth" ] || { echo "there is no folder $old" >&2; exit 1; }
+`;
+}
+
+/** Changes nothing. */
+export function roomScript(folders: MoveFolders): string {
+  return `${head(folders)}
+if ${folders.isBegun ? 'false' : '[ -e "$new" ] && { [ ! -d "$new" ] || [ -n "$(ls -A "$new")" ]; }'}; then
+  echo "$new already exists" >&2; exit ${THERE_IS_SOMETHING}
+fi
+over=$(dirname "$new")
+while [ ! -d "$over" ]; do over=$(dirname "$over"); done
+need=$(du -sk "$truth" | cut -f 1)
+${diskFunction}
+free=$(disk new "$over" | cut -f 3)
+# Two segments more than now may be prepared while the log goes on.
+room=$((need + need / 10 + 32768))
+if [ "$free" -lt $room ]; then
+  echo "$((free / 1024)) MiB are free for $new, but $(((room + 1023) / 1024)) MiB are needed: $((need / 1024)) MiB for the data, the rest for the log to grow" >&2
+  exit ${NO_ROOM}
+fi
+echo "$((need / 1024)) MiB, $((free / 1024)) MiB free"
+`;
+}
+
+const LEFTOVERS = `leftovers() { rm -f -- "$old/lock" "$old/lock-owner"; rmdir -- "$old" 2>/dev/null || true; }`;
+
+/**
+ * Syncs only the named folders, because a plain `sync` waits for every disk of the host, even an unrelated one that
+ * hangs. The plain one is the fallback for a parent folder that the login may not read.
+ */
+const FLUSH = `flush() { sync -- "$@" 2>/dev/null || sync; }
+flush_parents() { at=$1; while [ "$at" != "$(dirname "$at")" ]; do at=$(dirname "$at"); flush "$at"; done; }`;
+
+/** The node must be stopped. After a failure, restores the old folder. */
+export function copyScript(folders: MoveFolders): string {
+  return `${head(folders)}
+${LEFTOVERS}
+${FLUSH}
+part="$new.part"
+${folders.isBegun ? 'rm -rf -- "$new"' : '[ ! -d "$new" ] || rmdir -- "$new" 2>/dev/null || true'}
+[ ! -e "$new" ] || { echo "$new already exists" >&2; exit ${THERE_IS_SOMETHING}; }
+back() {
+  rm -rf -- "$part"
+  [ ! -d "$old" ] || leftovers
+  [ -e "$old" ] || [ ! -d "$old.moved" ] || mv -T -- "$old.moved" "$old"
+}
+trap '[ $? -eq 0 ] || back' EXIT
+[ "$truth" = "$old.moved" ] || mv -T -- "$old" "$old.moved"
+flush "$(dirname "$old")"
+(umask 022; mkdir -p -- "$(dirname "$(dirname "$new")")")
+mkdir -p -m 0711 -- "$(dirname "$new")"
+rm -rf -- "$part"
+# Whole blocks, so that the log goes on being written in place.
+cp -a --sparse=never --reflink=never -- "$old.moved" "$part"
+sums() { (cd "$1" && find . -type f -exec sha256sum {} + | LC_ALL=C sort -k 2); }
+if [ "$(sums "$old.moved")" != "$(sums "$part")" ]; then echo 'the copy differs from the original' >&2; exit 1; fi
+# The comparison has read from memory, so only this reports a write that the disk has lost.
+find "$part" \\( -type f -o -type d \\) -exec sync -- {} +
+mv -T -- "$part" "$new"
+flush_parents "$new"
+echo "$(find "$new" -type f | wc -l) files, equal by SHA-256"
+`;
+}
+
+/** Gives up a move whose copy was not complete: the old folder gets its name back. The copy goes if its disk allows. */
+export function undoScript(folders: Omit<MoveFolders, 'isBegun'>, { isChosen }: { isChosen: boolean }): string {
+  return `${head(folders)}
+${LEFTOVERS}
+${FLUSH}
+if [ "$truth" != "$old" ]; then
+  [ ! -d "$old" ] || leftovers
+  mv -T -- "$old.moved" "$old"
+  flush "$(dirname "$old")"
+fi
+[ ! -e "$old/superblock" ] || rm -rf -- "$new.part" "$new" 2>/dev/null || true
+${isChosen ? tidyAbove('new') : ''}
+echo "the data are in $old"
+`;
+}
+
+function tidyAbove(folder: 'old' | 'new'): string {
+  return `node=$(dirname "$${folder}"); rmdir -- "$node" 2>/dev/null && rmdir -- "$(dirname "$node")" 2>/dev/null || true`;
+}
+
+/** `isChosen`: also deletes parent folders that were created for the old data, if they are empty. */
+export function deleteScript(old: string, { isChosen }: { isChosen: boolean }): string {
+  return `set -eu
+old=${shellQuote(old)}
+${LEFTOVERS}
+${FLUSH}
+rm -rf -- "$old.moved"
+[ ! -d "$old" ] || leftovers
+[ ! -d "$(dirname "$old")" ] || flush "$(dirname "$old")"
+${isChosen ? tidyAbove('old') : ''}
+echo "$old.moved is gone"
+`;
+}

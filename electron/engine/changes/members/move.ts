@@ -1,0 +1,193 @@
+/**
+ * Moves a node's data to another folder of its host, for example on another disk: stops the node, copies the data,
+ * compares digests, and starts the node with the copy. The old folder is renamed first. Otherwise a restart of the
+ * host could start the node with the old data, and it would forget its latest votes. The old folder is deleted when
+ * the node has caught up.
+ */
+
+import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
+import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+import { advice, asNextStep, joined, seeLog } from '../../state/failures/pure/advice.ts';
+import type { StoredMember } from '../../state/store/records.ts';
+import { askService, sayService } from '../actions/node-service.ts';
+import { type ClusterWork, rowsOn } from '../install/cluster/rollout.ts';
+import { agentReady } from '../install/host/agent-ready.ts';
+import { HostApply, hostStepsOf, stepName } from '../install/host/host-apply.ts';
+import { requireCatchUp } from '../runner/catch-up.ts';
+import { consentOf } from '../runner/consent.ts';
+import { headNow } from '../runner/follow.ts';
+import { checkStop } from '../runner/stop-voter.ts';
+import { type MembersFacts, presentIn } from './facts.ts';
+import { handOver } from './leave.ts';
+import { checkMove, copyData, finishMove, MOVE_STEPS, type Move, wishOf } from './move-folders.ts';
+import { checkServing, handedOn, putMember, type Sequence } from './work.ts';
+
+const STOP = 'Stop node';
+const CATCH_UP = 'Catch up';
+
+export function moving(facts: MembersFacts): Sequence {
+  const { member, host } = presentIn(facts);
+  const { cluster, change, status } = facts;
+  if (change.kind !== 'move') throw new Error('the change moves no node');
+  const { name, nodeId } = member;
+  const to = change.dataFolder;
+  const [move, setMove] = handedOn<Move>();
+  const wasCopied = member.moving?.isCopied === true;
+  const isNotCopied = () => !move().moving.isCopied;
+  const moved = () => ({ ...move().member, dataFolder: to, moving: { ...move().moving, isCopied: true } });
+  let isStored = false;
+  // The node was asked to stop, by this run or an earlier one.
+  let isTouched = member.moving !== null;
+  return {
+    steps: [
+      {
+        title: 'Check the folders',
+        risk: 'none',
+        says: `${host.name}: check that there is enough space`,
+        isDone: wasCopied,
+        rows: rowsOn([host], MOVE_STEPS.room),
+        run: async (work) => setMove(await checkMove(work, member, to)),
+      },
+      {
+        title: 'Store the move',
+        risk: 'changesHost',
+        done: `No data of ${name} were lost. The cluster runs without it until it has caught up.`,
+        async run(work) {
+          putMember(work, { ...move().member, moving: move().moving });
+          isStored = true;
+          await work.claim.recordProgress();
+        },
+      },
+      {
+        title: 'Prepare the stop',
+        risk: 'changesHost',
+        says: `hand leadership over if ${name} leads`,
+        isDone: wasCopied,
+        applies: isNotCopied,
+        run: (work) => prepareStop(work, member),
+      },
+      {
+        title: 'Stop the node',
+        risk: 'stopsVoter',
+        stops: { nodeId, verb: 'stop' },
+        rows: rowsOn([host], STOP),
+        applies: isNotCopied,
+        run(work) {
+          isTouched = true;
+          return stop(work, member);
+        },
+      },
+      {
+        title: MOVE_STEPS.copy,
+        risk: 'touchesData',
+        says: `${host.name}: stop ${name}, copy its data and compare the copy by SHA-256`,
+        isDone: wasCopied,
+        rows: rowsOn([host], MOVE_STEPS.copy),
+        applies: isNotCopied,
+        run: (work) => copyData(work, move()),
+      },
+      {
+        title: 'Store that the copy is complete',
+        risk: 'changesHost',
+        applies: isNotCopied,
+        async run(work) {
+          putMember(work, moved());
+          await work.claim.recordProgress();
+        },
+      },
+      {
+        title: 'Start the node on the copy',
+        risk: 'changesHost',
+        says: `${host.name}: start it on the copy, and wait until it has caught up`,
+        rows: rowsOn([host], ...hostStepsOf('present', cluster.place), CATCH_UP),
+        run: (work) => startOnCopy(work, moved(), { wasDown: isServing(status) === false }),
+      },
+      {
+        title: MOVE_STEPS.forget,
+        risk: 'touchesData',
+        says: `${host.name}: delete the old copy`,
+        rows: rowsOn([host], MOVE_STEPS.forget),
+        run: (work) => finishMove(work, moved()),
+      },
+      checkServing(() => member),
+    ],
+    wayOn({ parts }, error) {
+      // Copying again would not help.
+      const refusesData = error instanceof FailureError && error.failure.exitReason === 'dataRefused';
+      if (!isTouched || refusesData || !parts.store.getMember(nodeId)?.moving) return null;
+      const remedy = { kind: 'moveNode', cluster: cluster.name, node: name, folder: to ?? undefined } as const;
+      return advice('To continue where it stopped, move the node again with the same folder.', remedy);
+    },
+    onFailure(work, error) {
+      if (isStored && !isTouched) putMember(work, member);
+      return error;
+    },
+    outcome: () => `${name} on ${host.name} has caught up on ${move().folders.new}; the old copy is deleted.`,
+  };
+}
+
+/** Checks the stop first, so that leadership is not handed over in vain. */
+async function prepareStop(work: ClusterWork, member: StoredMember): Promise<void> {
+  const { parts, cluster, run } = work;
+  const consent = work.consent ?? consentOf(parts.nodes.status(cluster.clusterId), { outage: false });
+  const { working } = await checkStop(parts.nodes, {
+    nodeId: member.nodeId,
+    verb: 'stop',
+    consent,
+    signal: run.signal,
+  });
+  if (working.some((slot) => slot !== member.memberSlot)) await handOver(work, member);
+  await agentReady(parts.agents, parts.hosts.get(member.hostId), run.signal);
+}
+
+async function stop({ parts, cluster, run, log }: ClusterWork, member: StoredMember): Promise<void> {
+  const { clusterId, nodeId, hostId, name } = member;
+  const host = parts.hosts.get(hostId);
+  await run.step(stepName(host, STOP), async () => {
+    const service = await log.record(host.name, `agent: stop ${nodeId}`, () =>
+      askService(parts.nodes, { clusterId, nodeId, hostId, call: 'stop', wanted: 'stopped' }, run.signal),
+    );
+    if (service?.state === 'stopped') return { state: 'succeeded', detail: sayService(service) };
+    throw new FailureError({
+      kind: 'nodeRuns',
+      host: host.name,
+      message: `${name} could not be stopped: ${service === null ? 'its host is not reporting' : sayService(service)}. Its data were not touched.`,
+      ...asNextStep(seeLog({ cluster: cluster.name, node: name })),
+    });
+  });
+}
+
+async function startOnCopy(work: ClusterWork, member: StoredMember, { wasDown }: { wasDown: boolean }): Promise<void> {
+  const { parts, claim, run, log } = work;
+  const { nodes } = parts;
+  const { clusterId, nodeId } = member;
+  const wish = await wishOf(work, member);
+  const apply = new HostApply(parts, wish, { run, log, fence: claim.fence });
+  await apply.check();
+  await apply.put();
+  const head = headNow(nodes.status(clusterId));
+  await apply.start();
+  await apply.verify();
+  await run.step(stepName(wish.host, CATCH_UP), async (report) => {
+    // A cluster without a quorum may get one by the move, for example if the node's disk was full.
+    const untilUnixMs = nodes.clock() + limitMs.election;
+    let lacksQuorum = false;
+    const isPointless = (now: ClusterStatus) =>
+      (lacksQuorum = wasDown && nodes.clock() >= untilUnixMs && isServing(now) === false);
+    const wanted = { clusterId, nodeId, head, signal: run.signal, report, isPointless };
+    const result = await requireCatchUp(nodes, wanted, 'runs on the new folder');
+    if (lacksQuorum) throw withoutQuorum(nodes.status(clusterId), member);
+    return result;
+  });
+}
+
+/** Only a quorum can show that the new folder works. Waiting for one would keep the lock from the repair. */
+function withoutQuorum(status: ClusterStatus, { name }: StoredMember): FailureError {
+  return new FailureError({
+    kind: 'notLevel',
+    message: `${name} runs on the new folder. The old copy is kept, because ${status.cluster.name} has no quorum.`,
+    ...asNextStep(joined(['Bring the quorum back first.', ...nextStepsOf(status)])),
+  });
+}

@@ -1,0 +1,201 @@
+/** Determines a new node of a cluster, and what prevents it from running on its host. */
+import { memberAddressSchema } from '../../../../cluster-node/contract/node-config.ts';
+import { nodeAddressesOf } from '../../../contract/host-network.ts';
+import type { MembersChange } from '../../../contract/members.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { type Advice, advice } from '../../state/failures/pure/advice.ts';
+import { newId } from '../../state/store/ids.ts';
+import { loggedOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
+import type { FleetStore } from '../../state/store/store.ts';
+import { otherPlace, unsignableNodes, wishesOf } from '../install/cluster/planning.ts';
+import type { ClusterWork } from '../install/cluster/rollout.ts';
+import type { ClusterContext } from '../install/host/context.ts';
+import type { HostWish } from '../install/host/host-wish.ts';
+import { plannedHost } from '../install/host/planned-host.ts';
+import { isSamePlace, type PlannedHost, planCluster } from '../install/plan/cluster-plan.ts';
+import { unfinishedChange } from '../runner/conflicts.ts';
+import { configurationNow, memberIn } from './reconfigure.ts';
+import { clusterNow } from './work.ts';
+
+export type Coming = Extract<MembersChange, { hostId: string }>;
+
+/**
+ * The node of an interrupted change, the learner that an etcd client has registered at this address, or a new one.
+ * Until a node has joined, it gets the folder and ports of the latest request.
+ */
+export async function newcomerOf({ parts, cluster, run }: ClusterWork, change: Coming): Promise<StoredMember> {
+  const { clusterId } = cluster;
+  const at = { clusterId, signal: run.signal };
+  const configuration = await configurationNow(parts.nodes, at);
+  const present = carriedBeside(parts.store, change);
+  if (present !== null) {
+    if (memberIn(configuration, present.nodeId)) return present;
+    if (present.memberSlot < configuration.nextMemberSlot) throw wasRemoved(cluster, present);
+    return { ...present, ...portsFor(present, change), dataFolder: change.dataFolder };
+  }
+  const planned = await hostFor(parts, change);
+  const addresses = nodeAddressesOf(planned.view);
+  const registered = configuration.members.find(
+    ({ nodeId, role, address, peerPort, clientPort }) =>
+      role === 'learner' &&
+      parts.store.getMember(nodeId) === null &&
+      address === addresses.address &&
+      peerPort === planned.peerPort &&
+      clientPort === planned.clientPort,
+  );
+  const memberSlot = registered?.memberSlot ?? configuration.nextMemberSlot;
+  refuseTakenSlot(cluster, parts.store.listNodes(clusterId), memberSlot);
+  const contacts = configuration.members
+    .filter((member) => member !== registered)
+    .map((member) => memberAddressSchema.parse(member));
+  return {
+    clusterId,
+    hostId: change.hostId,
+    nodeId: registered?.nodeId ?? newId('n'),
+    memberSlot,
+    name: `node-${memberSlot}`,
+    ...addresses,
+    peerPort: planned.peerPort,
+    clientPort: planned.clientPort,
+    dataFolder: change.dataFolder,
+    joined: { contacts: contacts.filter(({ nodeId }) => nodeId !== replacedOn(parts.store, change)?.nodeId) },
+    loggedAddress: null,
+    ...(registered && addresses.clientAddress !== undefined && { loggedClientAddress: null }),
+    isLeaving: false,
+    moving: null,
+  };
+}
+
+/** A node is stored with its slot before the cluster gives that out. Throws FailureError `unfinishedChange`. */
+export function refuseTakenSlot({ name }: StoredCluster, stored: readonly StoredMember[], memberSlot: number): void {
+  const node = stored.find((one) => one.memberSlot === memberSlot)?.name;
+  if (node === undefined) return;
+  const text = `${node} was to join ${name}, and has not. Continue that change or remove ${node}, then run this again.`;
+  throw unfinishedChange(advice(text, { kind: 'removeNode', cluster: name, node }));
+}
+
+export async function newcomerWish(work: ClusterWork, member: StoredMember): Promise<HostWish> {
+  const { store } = work.parts;
+  const cluster = clusterNow(work);
+  const others = store.listMembers(cluster.clusterId).filter((one) => one.nodeId !== member.nodeId);
+  // Same as it will be stored: each node's configuration file contains the cluster's first members.
+  const founders = cluster.founders.length > 0 ? cluster.founders : others.map(loggedOf);
+  const [wish] = await wishesOf(work.parts, { ...cluster, founders }, [member]);
+  if (wish === undefined) throw new Error('one member gives one wish');
+  return { ...wish, isNewcomer: true, staysStopped: false };
+}
+
+function portsFor(present: StoredMember, change: Coming): Pick<StoredMember, 'peerPort' | 'clientPort'> {
+  return { peerPort: change.peerPort ?? present.peerPort, clientPort: change.clientPort ?? present.clientPort };
+}
+
+export function hasOtherPorts(present: StoredMember, change: Coming): boolean {
+  const { peerPort, clientPort } = portsFor(present, change);
+  return peerPort !== present.peerPort || clientPort !== present.clientPort;
+}
+
+/** Reasons why the host cannot get a node of this cluster now. */
+export async function unfitFor(parts: ClusterContext, cluster: StoredCluster, change: Coming): Promise<Advice[]> {
+  const { hosts, store, resources } = parts;
+  const host = hosts.get(change.hostId);
+  const present = carriedBeside(store, change);
+  if (present?.isLeaving)
+    return [
+      advice(
+        `${host.name} still carries ${present.name}, which was removed. Remove the node again first, which deletes its files.`,
+        { kind: 'removeNode', cluster: cluster.name, node: present.name },
+      ),
+    ];
+  if (present?.joined === null)
+    return [`${host.name} carries ${present.name} already: one failure would take both nodes. Name another host.`];
+  // This continues an interrupted change.
+  if (present !== null && !hasOtherPorts(present, change)) return [];
+  const isPlain = Object.keys(nodeAddressesOf(host)).length === 1;
+  if (!isPlain && cluster.releaseVersion !== resources.nodeBundleVersion)
+    return [
+      advice(
+        `${host.name} has its own addresses for clients or for listening, which the release of ${cluster.name} may not know. Apply its plan first, which upgrades the nodes.`,
+        { kind: 'applyPlan', cluster: cluster.name },
+      ),
+    ];
+  // A failure appears in the host's reachability, which is then the reason for the refusal.
+  await Promise.allSettled([hosts.gather(change.hostId, undefined, { again: true })]);
+  const planned = await hostFor(parts, change);
+  const { refusals, remedies } = planCluster({
+    name: cluster.name,
+    hosts: [planned],
+    place: cluster.place,
+    takenNames: [],
+    runtimeVersion: resources.runtimeVersion,
+    releaseVersion: resources.nodeBundleVersion,
+  });
+  const members = store.listMembers(cluster.clusterId).filter(({ hostId }) => hostId !== change.hostId);
+  const others = await Promise.all(members.map((member) => plannedHost(parts, member.hostId, member)));
+  const same = others.filter((other) => isSamePlace(other, planned));
+  const elsewhere = otherPlace(parts, change.hostId, cluster.place);
+  return [
+    ...refusals.map((text) => ({ text, remedies })),
+    ...elsewhere,
+    ...(await unsignableNodes(parts, cluster, [nodeAddressesOf(host)])),
+    ...same.map(
+      ({ view }) =>
+        `${host.name} and ${view.name} are the same machine and the same login: one failure would take both nodes.`,
+    ),
+  ];
+}
+
+/** The change with the data folder that it means. */
+export function withKeptDisk(store: FleetStore, change: MembersChange): MembersChange {
+  const replaced = replacedOn(store, change);
+  if (replaced === null || change.kind !== 'replace' || !change.keepsDisk || change.dataFolder !== null) return change;
+  return { ...change, dataFolder: (carriedBeside(store, change) ?? replaced).dataFolder };
+}
+
+/** The node on the same host that is replaced. null: the new node is on another host. */
+function replacedOn(store: FleetStore, change: MembersChange): StoredMember | null {
+  const replaced = change.kind === 'replace' ? store.getMember(change.nodeId) : null;
+  return change.kind === 'replace' && replaced?.hostId === change.hostId ? replaced : null;
+}
+
+/**
+ * The host's other node of this cluster, apart from the replaced one. A removed node only counts if there is no
+ * other.
+ */
+export function carriedBeside(store: FleetStore, change: Coming): StoredMember | null {
+  const replaced = replacedOn(store, change);
+  const carried = store
+    .listMembersOnHost(change.hostId)
+    .filter(({ clusterId, nodeId }) => clusterId === change.clusterId && nodeId !== replaced?.nodeId);
+  return carried.find((member) => !member.isLeaving) ?? carried[0] ?? null;
+}
+
+/** Uses the requested ports. Otherwise those of an earlier attempt, of the replaced node, or of all other nodes. */
+async function hostFor(parts: ClusterContext, change: Coming): Promise<PlannedHost> {
+  const { store } = parts;
+  const here = [carriedBeside(store, change), replacedOn(store, change)].filter((one) => one !== null);
+  const members = here.length === 0 ? store.listMembers(change.clusterId) : here.slice(0, 1);
+  const common = (port: 'peerPort' | 'clientPort') => {
+    const [first] = members;
+    return first !== undefined && members.every((member) => member[port] === first[port]) ? first[port] : null;
+  };
+  const planned = await plannedHost(parts, change.hostId, {
+    peerPort: change.peerPort ?? common('peerPort'),
+    clientPort: change.clientPort ?? common('clientPort'),
+  });
+  const isFreed = ({ port }: { port: number }) => here.some((one) => port === one.peerPort || port === one.clientPort);
+  const { gathered } = planned;
+  return {
+    ...planned,
+    gathered: gathered && { ...gathered, listeners: gathered.listeners.filter((one) => !isFreed(one)) },
+    memberPorts: planned.memberPorts.filter((one) => !isFreed(one)),
+  };
+}
+
+function wasRemoved({ name }: StoredCluster, member: StoredMember): FailureError {
+  return new FailureError({
+    kind: 'wasRemoved',
+    message: `${member.name} was a member of ${name} and was removed; what it voted for must not count again. Nothing was changed.`,
+    nextStep: 'Remove the node first, which deletes its files. Then add a new one.',
+    remedies: [{ kind: 'removeNode', cluster: name, node: member.name }],
+  });
+}

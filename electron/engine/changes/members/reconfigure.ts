@@ -1,0 +1,108 @@
+/**
+ * Changes a cluster's configuration by one step: asks the current leader until the change is active. Skips a step
+ * that was already done, for example by an engine that was killed.
+ */
+import type { Configuration, ConfigurationChange } from '../../../../cluster-node/contract/configuration.ts';
+import { AgentError } from '../../hosts/agents/agent-error.ts';
+import type { NodePort } from '../../monitoring/live/node-port.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import { nextStepsOr } from '../../monitoring/status/next-steps.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+import { asNextStep, joined } from '../../state/failures/pure/advice.ts';
+import { follow } from '../runner/follow.ts';
+import { followWork, WorkWatch } from '../runner/work-watch.ts';
+
+export interface ConfigurationStep {
+  readonly isDone: (now: Configuration) => boolean;
+  readonly change: ConfigurationChange;
+  /** Beginning of the error message: "node-4 could not be made a voter". */
+  readonly failed: string;
+}
+
+export interface Asked {
+  readonly clusterId: string;
+  readonly signal: AbortSignal;
+}
+
+const ANSWER_WITHIN_MS = 4000;
+
+/** The leader's current configuration. Throws FailureError `noLeader`. */
+export function configurationNow(port: NodePort, at: Asked): Promise<Configuration> {
+  return insist(port, at, 'The configuration could not be read', async ({ hostId, nodeId }) => {
+    const { configuration } = await port.agents.call(hostId, 'configuration', { nodeId });
+    return { configuration };
+  });
+}
+
+/**
+ * Waits until the nodes use the new configuration. Throws FailureError `reconfigureRefused` with the leader's reason,
+ * or `noLeader`.
+ */
+export async function reconfigure(port: NodePort, at: Asked, step: ConfigurationStep): Promise<Configuration> {
+  const reached = await insist(port, at, step.failed, async ({ hostId, nodeId }) => {
+    const { configuration } = await port.agents.call(hostId, 'configuration', { nodeId });
+    if (step.isDone(configuration)) return { configuration };
+    const asked = { nodeId, change: step.change, timeoutMs: ANSWER_WITHIN_MS };
+    const answer = await port.agents.call(hostId, 'reconfigure', asked);
+    return step.isDone(answer.configuration) ? answer : { reason: answer.reason };
+  });
+  const wait = { ...at, timeoutMs: limitMs.reports };
+  await follow(port, wait, (now) => (now.configId >= reached.configId ? now : null));
+  return reached;
+}
+
+export function memberIn({ members }: Configuration, nodeId: string) {
+  return members.find((member) => member.nodeId === nodeId);
+}
+
+type Heard = { readonly configuration: Configuration } | { readonly reason: string };
+
+/** The leader refuses a change while a learner is behind or a voter is missing. Both may be temporary. */
+async function insist(
+  port: NodePort,
+  at: Asked,
+  failed: string,
+  ask: (leader: MemberStatus) => Promise<Heard>,
+): Promise<Configuration> {
+  const watch = new WorkWatch(port.status(at.clusterId));
+  let deadline = port.clock() + limitMs.agreement;
+  let reason: string | null = null;
+  for (let left = limitMs.agreement; left > 0; left = deadline - port.clock()) {
+    const leader = await followWork(port, { ...at, timeoutMs: left }, leaderOf);
+    if (leader === null) break;
+    const heard = await asking(() => ask(leader));
+    if ('configuration' in heard) return heard.configuration;
+    reason = heard.reason;
+    const askedAt = port.clock();
+    await follow(port, { ...at, timeoutMs: limitMs.nextSample }, (now) => (isNews(now, askedAt) ? now : null));
+    if (watch.hasProgressed(port.status(at.clusterId))) deadline = port.clock() + limitMs.agreement;
+  }
+  at.signal.throwIfAborted();
+  const status = port.status(at.clusterId);
+  const { name } = status.cluster;
+  throw new FailureError({
+    kind: reason === null ? 'noLeader' : 'reconfigureRefused',
+    message: `${failed}: ${reason ?? `${name} has no leader`}.`,
+    ...asNextStep(joined([...nextStepsOr(status, 'Fix that.'), 'Then run this again to continue.'])),
+  });
+}
+
+/** Without an answer, the change may still have been made. The next attempt finds out. */
+async function asking(ask: () => Promise<Heard>): Promise<Heard> {
+  try {
+    return await ask();
+  } catch (error) {
+    if (error instanceof AgentError) return { reason: error.message };
+    throw error;
+  }
+}
+
+function leaderOf(status: ClusterStatus): MemberStatus | null {
+  return status.members.find((member) => member.memberSlot === status.leader?.memberSlot) ?? null;
+}
+
+function isNews({ members }: ClusterStatus, sinceUnixMs: number): boolean {
+  return members.some(({ observation }) => (observation?.observedAtUnixMs ?? 0) > sinceUnixMs);
+}

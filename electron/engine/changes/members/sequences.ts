@@ -1,0 +1,134 @@
+/** The steps that add, remove and replace a node, in their order. */
+import { FailureError } from '../../state/failures/failure.ts';
+import { type Advice, advice } from '../../state/failures/pure/advice.ts';
+import type { ClusterStep, ClusterWork } from '../install/cluster/rollout.ts';
+import { checkInPlace } from './check-in-place.ts';
+import { isInPlace, isOfLast } from './consequences.ts';
+import { type MembersFacts, presentIn } from './facts.ts';
+import { type Joining, joining } from './join.ts';
+import { leaving, removeAgain } from './leave.ts';
+import { checkServing, type Sequence, sayTolerance } from './work.ts';
+
+export function adding(facts: MembersFacts): Sequence {
+  const come = joining(facts);
+  return {
+    needsLock: come.needsLock,
+    steps: [...asLearner(come), come.promote, checkServing(come.node)],
+    wayOn: (work) => goOnJoining(work, come),
+    outcome: async (work) => `${come.node().name} on ${facts.hosts.coming} votes. ${await sayTolerance(work)}`,
+  };
+}
+
+export function removing(facts: MembersFacts): Sequence {
+  const { member, host } = presentIn(facts);
+  const { cluster } = facts;
+  const go = leaving(facts, { ifNotCleaned: 'fail' });
+  return {
+    checkConsent: go.checkConsent,
+    steps: [go.handOver, go.remove, checkServing(), go.clean, go.forget],
+    wayOn: (_, error) =>
+      error instanceof FailureError && error.failure.kind === 'notCleaned' ? null : removeAgain(cluster, member),
+    outcome: async (work) =>
+      `${member.name} is out of ${cluster.name} and gone from ${host.name}.${go.cleaning().proof} ${await sayTolerance(work)}`,
+  };
+}
+
+export function replacing(facts: MembersFacts): Sequence {
+  return isInPlace(facts.change, facts.member) ? replacingInPlace(facts) : replacingElsewhere(facts);
+}
+
+/** The old node leaves before the new one votes: it may be dead, and one more voter could raise the quorum. */
+function replacingElsewhere(facts: MembersFacts): Sequence {
+  const { member, host } = presentIn(facts);
+  const come = joining(facts);
+  const go = leaving(facts, { ifNotCleaned: 'report' });
+  const promote = { ...come.promote, says: 'make the new one a voter' };
+  return {
+    needsLock: come.needsLock,
+    checkConsent: go.checkConsent,
+    steps: [
+      ...asLearner(come),
+      ...(isOfLast(facts) ? [promote, go.handOver, go.remove] : [go.handOver, go.remove, promote]),
+      checkServing(come.node),
+      go.clean,
+      go.forget,
+    ],
+    wayOn: (work) => goOnJoining(work, come),
+    async outcome(work) {
+      const { proof, left } = go.cleaning();
+      const votes = `${come.node().name} on ${facts.hosts.coming} votes in place of ${member.name}.`;
+      return `${votes} ${await sayTolerance(work)} ${left ?? `${member.name} is gone from ${host.name}.${proof}`}`;
+    },
+  };
+}
+
+/**
+ * For a node whose data is lost or damaged. The old node goes first, because the new one uses its ports. So the host is
+ * checked before anything is removed. The store has both nodes until the end, so that the same order continues.
+ */
+function replacingInPlace(facts: MembersFacts): Sequence {
+  const { member, host } = presentIn(facts);
+  const cluster = facts.cluster.name;
+  const come = joining(facts);
+  const go = leaving(facts, { ifNotCleaned: 'report' });
+  const oneLess = (data: string) =>
+    `${member.name} is out of ${cluster}${data}. Until ${come.node().name} votes, the cluster has one voter less.`;
+  return {
+    needsLock: come.needsLock,
+    checkConsent: go.checkConsent,
+    steps: [
+      come.choose,
+      checkInPlace(host, member, come.node),
+      come.enlist,
+      go.handOver,
+      { ...go.remove, done: () => oneLess('') },
+      {
+        ...go.clean,
+        says: `${host.name}: stop ${member.name} and delete it with its data`,
+        done: () => oneLess(go.cleaning().left === null ? ' and its data are deleted' : ''),
+      },
+      come.check,
+      come.install,
+      come.takeIn,
+      come.start,
+      come.promote,
+      checkServing(come.node),
+      go.forget,
+    ],
+    wayOn: () =>
+      advice(`Replace ${member.name} again to continue.`, {
+        kind: 'replaceNode',
+        cluster,
+        node: member.name,
+        host: host.name,
+        folder: come.node().dataFolder ?? undefined,
+      }),
+    async outcome(work) {
+      const votes = `${come.node().name} votes in place of ${member.name}, on the same host ${host.name}.`;
+      return [votes, await sayTolerance(work), go.cleaning().left ?? []].flat().join(' ');
+    },
+  };
+}
+
+/** The steps until the new node has caught up, in a cluster that has lost no voter for it. */
+function asLearner({ node, choose, check, enlist, install, takeIn, start }: Joining): ClusterStep[] {
+  return [
+    choose,
+    // Before the lock, because that is the first file that Synod creates there.
+    check,
+    { ...enlist, done: () => `${node().name} does not vote, so the cluster is as safe as before.` },
+    install,
+    takeIn,
+    { ...start, done: () => `${node().name} has joined and caught up.` },
+  ];
+}
+
+function goOnJoining({ parts, cluster }: ClusterWork, { node }: Joining): Advice {
+  const { name, memberSlot } = node();
+  if (parts.nodes.status(cluster.clusterId).voters.includes(memberSlot)) return 'Run this again to continue.';
+  return advice('Run this again to continue, or remove the node.', {
+    kind: 'removeNode',
+    cluster: cluster.name,
+    node: name,
+  });
+}

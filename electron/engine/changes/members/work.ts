@@ -1,0 +1,88 @@
+/** What the steps of all changes of members share. */
+
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+import { counted } from '../../state/failures/pure/wording.ts';
+import { loggedOf, type StoredCluster, type StoredHost, type StoredMember } from '../../state/store/records.ts';
+import { QUORUM, WRITE_AND_READ } from '../install/cluster/phases.ts';
+import { type ClusterStep, type ClusterWork, type ProvisioningParts } from '../install/cluster/rollout.ts';
+import { verifyServing, waitForQuorum } from '../install/host/serving.ts';
+import type { Plan } from '../runner/change.ts';
+import { follow } from '../runner/follow.ts';
+
+export type NamedHost = Pick<StoredHost, 'hostId' | 'name'>;
+
+/** The part of a plan that differs between the kinds of changes. */
+export type Sequence = Pick<
+  Plan<ProvisioningParts>,
+  'steps' | 'needsLock' | 'checkConsent' | 'outcome' | 'wayOn' | 'onFailure'
+>;
+
+/** A value that one step finds for later ones. Reading it earlier throws Error. */
+export function handedOn<T>(): [get: () => T, set: (value: T) => void] {
+  let found: { value: T } | undefined;
+  const get = () => {
+    if (found === undefined) throw new Error('the step that finds this has not run');
+    return found.value;
+  };
+  return [get, (value) => void (found = { value })];
+}
+
+export const readRecord: ClusterStep = {
+  title: "Read the cluster's record",
+  risk: 'none',
+  run: ({ claim }) => claim.look(),
+};
+
+/**
+ * Stores the member. From now on, also stores the cluster's first members, because configuration files always name
+ * those.
+ */
+export function putMember({ parts: { store }, cluster }: ClusterWork, member: StoredMember): void {
+  const { clusterId } = cluster;
+  store.transaction(() => {
+    const now = store.getCluster(clusterId);
+    if (now !== null && now.founders.length === 0)
+      store.putCluster({ ...now, founders: store.listMembers(clusterId).map(loggedOf) });
+    store.putMember(member);
+    const unmanaged = now?.unmanaged?.filter(({ nodeId }) => nodeId !== member.nodeId);
+    if (unmanaged) store.putCluster({ ...store.cluster(clusterId), unmanaged });
+  });
+}
+
+/** The cluster's current record in the store. */
+export function clusterNow({ parts, cluster }: ClusterWork): StoredCluster {
+  return parts.store.getCluster(cluster.clusterId) ?? cluster;
+}
+
+/** `including`: a node that must be among those that follow the leader. */
+export function checkServing(including?: () => Pick<StoredMember, 'memberSlot'>): ClusterStep {
+  return {
+    title: 'Check that the cluster serves',
+    risk: 'none',
+    says: 'check that a leader has a quorum, and that every working node reads a test write',
+    rows: [QUORUM, WRITE_AND_READ],
+    async run({ parts, cluster, run }) {
+      const { clusterId } = cluster;
+      const wanted = including === undefined ? { clusterId } : { clusterId, including: including() };
+      await run.step(QUORUM, (report) => waitForQuorum(parts.nodes, { ...wanted, report }, run.signal));
+      await run.step(WRITE_AND_READ, async () => {
+        const status = parts.nodes.status(clusterId);
+        const members = parts.store
+          .listMembers(clusterId)
+          .filter(({ memberSlot }) => status.working.includes(memberSlot));
+        return verifyServing(await parts.ways.toPorts(cluster, members), status, run.signal);
+      });
+    },
+  };
+}
+
+/** Waits for a while until all voters work, then reports how many more may fail. */
+export async function sayTolerance({ parts: { nodes }, cluster, run }: ClusterWork): Promise<string> {
+  const wait = { clusterId: cluster.clusterId, timeoutMs: limitMs.reports, signal: run.signal };
+  const isWhole = (now: ClusterStatus) => (now.working.length === now.voters.length ? now : null);
+  const { voters, working, quorumSize } = (await follow(nodes, wait, isWhole)) ?? nodes.status(cluster.clusterId);
+  const spare = Math.max(0, working.length - quorumSize);
+  const failures = spare === 0 ? 'no failure' : counted(spare, 'failure');
+  return `${cluster.name} has ${counted(voters.length, 'voter')}, and ${working.length} of them work: ${failures} can be tolerated.`;
+}

@@ -1,0 +1,37 @@
+/** Reads what may keep a node from running although its files are right: SELinux and fapolicyd. */
+import * as z from 'zod';
+import { hostPlace } from '../../../../../cluster-node/contract/host-layout.ts';
+
+const [PROGRAMS = ''] = hostPlace('system').roots;
+
+/** For `probeScript`, which defines `say`, `root` and `active`. */
+export const confinementLines = `
+if [ "$(cat /sys/fs/selinux/enforce 2>/dev/null)" = 1 ]; then
+  say selinux enforcing
+  say selinuxLogin "$(id -Z 2>/dev/null | cut -d: -f3)"
+  ! grep -qs '^0' /sys/fs/selinux/booleans/allow_execmem || say selinuxBoolean allow_execmem
+  ! grep -qs '^1' /sys/fs/selinux/booleans/deny_execmem || say selinuxBoolean deny_execmem
+  say selinuxLabel "$(stat -Lc %C /opt ${PROGRAMS} ${PROGRAMS}/runtime/*/node 2>/dev/null | cut -d: -f3 | grep -vxm1 -e usr_t -e bin_t)"
+fi
+if [ -n "$(active fapolicyd)" ]; then
+  if ! root true; then say fapolicyd unreadable
+  elif root grep -Eq '^permissive *= *1' /etc/fapolicyd/fapolicyd.conf; then say fapolicyd permissive
+  elif root grep -sqrE '^(allow.*=)?${PROGRAMS}/' /etc/fapolicyd/compiled.rules /etc/fapolicyd/fapolicyd.rules \\
+    /etc/fapolicyd/fapolicyd.trust /etc/fapolicyd/trust.d; then say fapolicyd allows
+  elif root test -e /etc/fapolicyd/fapolicyd.rules; then say fapolicyd oneFile
+  else say fapolicyd refuses; fi
+fi`;
+
+/** A field is missing if there is nothing to say. */
+export const confinementSchema = z.object({
+  selinux: z.literal('enforcing').optional(),
+  /** The type of the login's processes. */
+  selinuxLogin: z.string().optional(),
+  /** The boolean that forbids executable memory now: Debian's policy has the first, and Red Hat's the second. */
+  selinuxBoolean: z.enum(['allow_execmem', 'deny_execmem']).optional(),
+  /** A type on the way to the programs that is not meant for programs. */
+  selinuxLabel: z.string().optional(),
+  /** `oneFile`: it refuses, and has no rules.d, as before RHEL 8.6. */
+  fapolicyd: z.enum(['unreadable', 'permissive', 'allows', 'oneFile', 'refuses']).optional(),
+});
+export type Confinement = z.infer<typeof confinementSchema>;

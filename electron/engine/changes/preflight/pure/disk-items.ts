@@ -1,0 +1,85 @@
+/** Checks the device that holds a node's data: its kind, speed and health. */
+import { formatDuration } from '../../../../../cluster-node/contract/wording.ts';
+import { judgeDrive } from '../../../../../cluster-node/judgement/drive-verdict.ts';
+import type { CheckItem } from '../../../../contract/checks.ts';
+import { fail, pass, unknown, warn } from '../../install/plan/check-item.ts';
+import type { DiskSync } from '../probes/disk-sync.ts';
+import type { HostProbe } from '../probes/probe.ts';
+
+/** Recognises virtual disks by their name (virtio, Xen) or model. */
+const VIRTUAL_DISK = /^(vd|xvd)|qemu|vbox|virtual disk/i;
+
+export interface DiskLimits {
+  /** The cluster's heartbeat interval and election timeout, in milliseconds. */
+  readonly heartbeatMs: number;
+  readonly electionTimeoutMs: number;
+}
+
+export function diskItems(probe: HostProbe, sync: DiskSync | null, limits: DiskLimits): CheckItem[] {
+  return [kindItem(probe), syncItem(sync, limits), smartItem(probe)];
+}
+
+function kindItem({ data }: HostProbe): CheckItem {
+  const check = 'disk';
+  if (data.disk === null) return unknown(check, 'not reported: no block device behind it', null);
+  const named = [data.disk, data.model].filter((part) => part !== null).join(', ');
+  // Most hypervisors report their disks as rotating, whatever they are. The check "disk sync" measures the speed.
+  if (VIRTUAL_DISK.test(`${data.disk} ${data.model ?? ''}`)) return pass(check, `${named}: virtual`);
+  if (data.isRotational === null) return unknown(check, named, null);
+  return data.isRotational
+    ? warn(
+        check,
+        `${named}: a hard disk`,
+        'Each sync waits for the platter to rotate; a solid-state disk is several times faster.',
+      )
+    : pass(check, `${named}: solid state`);
+}
+
+/**
+ * Each accepted value waits for a sync. If that takes longer than a heartbeat interval, answers are delayed. If it
+ * takes almost an election timeout, the leader loses its role.
+ */
+function syncItem(sync: DiskSync | null, limits: DiskLimits): CheckItem {
+  const check = 'disk sync';
+  if (sync === null)
+    return unknown(check, 'not measured', 'Needs GNU dd and a writable folder; see `fio --fdatasync=1` on the host.');
+  const { good, bearable } = syncLimitsMs(limits);
+  const found = `fdatasync p50 ${formatDuration(sync.p50Ms)}, p99 ${formatDuration(sync.p99Ms)} of ${sync.count}`;
+  if (sync.p99Ms > bearable)
+    return fail(
+      check,
+      `${found}; over ${formatDuration(bearable)}`,
+      `With an election timeout of ${limits.electionTimeoutMs} ms this disk is slow enough to cause leader changes: use another disk, or longer timeouts.`,
+    );
+  if (sync.p99Ms > good)
+    return warn(check, `${found}; over ${formatDuration(good)}`, 'Writes will be slow: see what else uses this disk.');
+  return pass(check, `${found}; the limit is ${formatDuration(good)}`);
+}
+
+/**
+ * Limits for the 99th percentile, in milliseconds: half a heartbeat interval is good, a third of the election timeout
+ * is bearable.
+ */
+export function syncLimitsMs(limits: DiskLimits): { good: number; bearable: number } {
+  return { good: limits.heartbeatMs / 2, bearable: limits.electionTimeoutMs / 3 };
+}
+
+function smartItem({ drives, rights, data }: HostProbe): CheckItem {
+  const check = 'drive health';
+  if (drives.length === 0) {
+    const needsRoot = rights === 'none' || rights === 'password';
+    const why = needsRoot
+      ? 'not readable without root'
+      : 'the drive or its controller reports no SMART data, or smartctl is missing';
+    return unknown(
+      check,
+      why,
+      needsRoot ? null : `Try \`smartctl --scan\` on the host, and \`smartctl -a\` of what holds ${data.at}.`,
+    );
+  }
+  const reasons = drives.flatMap((drive) => judgeDrive(drive, null).reasons);
+  const worst = reasons.find(({ level }) => level === 'bad') ?? reasons[0];
+  if (worst === undefined) return pass(check, 'SMART passed');
+  const found = reasons.map(({ subject, text }) => (drives.length > 1 ? `${subject}: ${text}` : text)).join(' ');
+  return worst.level === 'bad' ? fail(check, found, worst.nextStep) : warn(check, found, worst.nextStep);
+}

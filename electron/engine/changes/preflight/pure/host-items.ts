@@ -1,0 +1,130 @@
+/** The results of a preflight on one host, in the order in which an operator reads them. Pure. */
+import { clientAddressOf, isWildcard } from '../../../../../cluster-node/contract/node-addresses.ts';
+import type { CheckItem } from '../../../../contract/checks.ts';
+import { nodeAddressesOf } from '../../../../contract/host-network.ts';
+import type { HostView } from '../../../../contract/model.ts';
+import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
+import type { OwnAddress } from '../../../hosts/registry/own-address.ts';
+import { remediesOf } from '../../../state/failures/pure/advice.ts';
+import { addressFindings } from '../../install/plan/address-fitness.ts';
+import { fail, pass, unknown, warn } from '../../install/plan/check-item.ts';
+import { forNewNode, isSamePlace, type PlannedHost } from '../../install/plan/cluster-plan.ts';
+import { judgeFitness, NEEDED_FOR_DATA_BYTES } from '../../install/plan/fitness.ts';
+import { lifetimeFinding } from '../../install/plan/lifetime-fitness.ts';
+import type { DiskSync } from '../probes/disk-sync.ts';
+import type { HostProbe } from '../probes/probe.ts';
+import { type ClockReading, clockItems } from './clock-items.ts';
+import { confinementItems } from './confinement-items.ts';
+import { type DiskLimits, diskItems } from './disk-items.ts';
+import { letLinger, newMachineId } from './fixes.ts';
+import { systemItems } from './system-items.ts';
+
+export interface CheckInput {
+  readonly host: PlannedHost;
+  readonly gathered: GatheredFacts;
+  /** Planned data folder. null: below the login's home. */
+  readonly dataDir: string | null;
+  readonly probe: HostProbe;
+  readonly sync: DiskSync | null;
+  readonly clock: ClockReading;
+  readonly limits: DiskLimits;
+  /** The other hosts of the fleet, with their last known facts. */
+  readonly others: readonly PlannedHost[];
+  /** The fleet's members that have a folder on this host. `hostId` is where they belong. */
+  readonly members: readonly Readonly<Record<'nodeId' | 'hostId' | 'name' | 'cluster', string>>[];
+}
+
+/** Results for a host that cannot be reached. */
+export function unreachableItems(host: HostView): CheckItem[] {
+  const { state, failure } = host.reachability;
+  const isReached = !['unknown', 'connecting', 'unreachable'].includes(state);
+  const found = failure?.message ?? state;
+  const nextStep = failure?.nextStep ?? 'Check the address and the port, then check again.';
+  const failed = (check: string) => ({ ...fail(check, found, nextStep), ...remediesOf([failure]) });
+  if (failure?.kind === 'keyFileUnreadable') return [unknown('reachable', 'not tried', null), failed('login')];
+  if (!isReached) return [failed('reachable')];
+  return [
+    pass('reachable', `${host.address} port ${host.port} answers`),
+    failed(state === 'authFailed' ? 'login' : 'host key'),
+  ];
+}
+
+/** Results for a host that accepts the login but then does not answer. */
+export function silentItems({ address, port }: HostView, why: { message: string; nextStep: string }): CheckItem[] {
+  return [pass('reachable', `${address} port ${port} answers`), unknown('everything else', why.message, why.nextStep)];
+}
+
+export function checkItems(input: CheckInput): CheckItem[] {
+  const { host, gathered, dataDir, probe } = input;
+  const { at, fileSystem: disk } = probe.data;
+  const node = nodeAddressesOf(host.view);
+  // A node that listens everywhere is reached through the interface with the address that it tells.
+  const arrival = ({ resolved }: OwnAddress, told: string) =>
+    resolved === null || isWildcard(resolved) ? told : resolved;
+  const address = arrival(gathered.ownAddress, node.address);
+  const clientAddress = arrival(gathered.ownClientAddress ?? gathered.ownAddress, clientAddressOf(node));
+  const data =
+    dataDir === null ? null : { path: dataDir, exists: at === dataDir, disk, neededBytes: NEEDED_FOR_DATA_BYTES };
+  return [
+    pass('reachable', `${host.view.address} port ${host.view.port} answers`),
+    pass('login', `as ${gathered.facts.user}`),
+    ...judgeFitness({ ...forNewNode(host, gathered, 'home'), data }),
+    ...addressFindings(node, gathered),
+    ...diskItems(probe, input.sync, input.limits),
+    identityItem(input),
+    ...copyItems(input),
+    ...confinementItems(probe.confinement),
+    ...systemItems(gathered.facts, probe, { address, clientAddress, ports: [host.peerPort, host.clientPort] }),
+    lifetimeItem(input),
+    ...clockItems(input.clock, probe),
+  ];
+}
+
+function lifetimeItem({ host, gathered, probe }: CheckInput): CheckItem {
+  const item = lifetimeFinding(gathered, host.view.origin);
+  return item.verdict === 'pass' || probe.rights === 'none' ? item : { ...item, fix: letLinger(gathered.facts.user) };
+}
+
+/** Two logins on one machine see the same nodes of the system place. */
+function copyItems({ host, others, members }: CheckInput): CheckItem[] {
+  const copies = members.flatMap(({ nodeId, hostId, name, cluster }) => {
+    const owner = others.find(({ view }) => view.hostId === hostId);
+    if (owner === undefined || (host.place?.bootId != null && owner.place?.bootId === host.place.bootId)) return [];
+    const isSameServer = owner.view.address === host.view.address && owner.view.port === host.view.port;
+    return isSameServer ? [] : `${name} of ${cluster} (${nodeId}), which belongs on ${owner.view.name}`;
+  });
+  if (copies.length === 0) return [];
+  const found = `it has the keys and data of ${copies.join(', and of ')}: it is a clone, or they share a home`;
+  const nextStep =
+    'On a clone, never run that node: disable the units and delete the folders that have its id in their names (in /etc/synod/nodes and /var/lib/synod, or in ~/.synod/nodes), or install the machine anew. In a shared home, delete nothing and use the system place.';
+  return [fail('copied nodes', found, nextStep)];
+}
+
+function identityItem({ host, others }: CheckInput): CheckItem {
+  const twin = others.find((other) => isSamePlace(host, other));
+  if (twin)
+    return fail(
+      'machine identity',
+      `the same machine and login as ${twin.view.name}`,
+      `Remove ${host.view.name} or ${twin.view.name}: two nodes of a cluster must not share a machine.`,
+    );
+  const machineId = host.place?.machineId ?? null;
+  const sibling = others.find((other) => machineId !== null && other.place?.machineId === machineId);
+  const isLab = host.view.origin === 'lab' && sibling?.view.origin === 'lab';
+  if (sibling && !isLab) {
+    const isOneMachine = host.place?.bootId != null && host.place.bootId === sibling.place?.bootId;
+    return isOneMachine
+      ? warn(
+          'machine identity',
+          `the same machine as ${sibling.view.name}, with another home`,
+          'One failure would take both: use one of them in a cluster.',
+        )
+      : warn(
+          'machine identity',
+          `the machine id of ${sibling.view.name} too: copies of one image`,
+          'Give each its own machine id: journals and leases of addresses are told apart by it.',
+          newMachineId,
+        );
+  }
+  return pass('machine identity', machineId ?? 'no machine id; told apart by host name and home');
+}

@@ -1,0 +1,114 @@
+/** Judges connections from one host to another. */
+
+import { isWildcard } from '../../../../../cluster-node/contract/node-addresses.ts';
+import { formatDuration } from '../../../../../cluster-node/contract/wording.ts';
+import type { CheckLink } from '../../../../contract/checks.ts';
+import type { Call, CallState } from '../probes/link-probe.ts';
+
+export interface LinkContext {
+  readonly fromHostId: string;
+  readonly toHostId: string;
+  readonly port: number;
+  /** State of the listener on the other host. `taken`: another program uses the port. */
+  readonly listener: 'listening' | 'taken' | 'none';
+  /** null: there is no result for this target. */
+  readonly call: Call | null;
+  /** If the other host listens on another address than the one that was called, or that was a name. */
+  readonly named?: { readonly name: string; readonly bound: string };
+  /** The address is one for clients, which the hosts need not reach. */
+  readonly isOnlyForClients?: boolean;
+  /** Why there is no result or no listener. */
+  readonly why: string | null;
+  /** The cluster's heartbeat, if it is known. Round trips up to it are not slow. */
+  readonly heartbeatMs?: number | null;
+}
+
+const SLOW_MS = 50;
+
+export function linkItem(place: LinkContext): CheckLink {
+  const { fromHostId, toHostId, port } = place;
+  const judged = judge(place);
+  const excused = place.isOnlyForClients === true &&
+    judged.verdict === 'fail' && {
+      verdict: 'warn' as const,
+      nextStep: `Nodes work without this path, but cannot watch each other's client port. If clients cannot connect either: ${judged.nextStep}`,
+    };
+  return { fromHostId, toHostId, port, roundTripMs: median(place.call?.roundTripMs ?? []), ...judged, ...excused };
+}
+
+type Judgement = Pick<CheckLink, 'verdict' | 'found' | 'nextStep'>;
+
+function judge({ call, listener, port, why, heartbeatMs, named }: LinkContext): Judgement {
+  if (call === null) return { verdict: 'unknown', found: why ?? 'not tried', nextStep: null };
+  const trip = median(call.roundTripMs);
+  // Once a cluster runs, its nodes answer on the ports instead of the listener.
+  const isReached = call.state === 'open' || (listener !== 'listening' && isAnswered(call.state));
+  if (isReached && trip !== null && trip > Math.max(SLOW_MS, heartbeatMs ?? 0))
+    return {
+      verdict: 'warn',
+      found: `open, ${formatDuration(trip)}`,
+      nextStep:
+        "Set the cluster's heartbeat to at least this round trip and its election timeout to six times that, or use hosts that are closer together.",
+    };
+  if (call.state === 'open') return { verdict: 'pass', found: `open, ${formatDuration(trip ?? 0)}`, nextStep: null };
+  if (listener !== 'listening') return withoutListener(call.state, why);
+  const { found, nextStep } = blocked(call.state, port);
+  if (named === undefined || call.state === 'unresolved') return { verdict: 'fail', found, nextStep };
+  if (isWildcard(named.bound) || /^[\d.]+$|:/.test(named.name))
+    return {
+      verdict: 'fail',
+      found: `${call.state === 'refused' ? 'refused' : found}; a node would listen on ${named.bound}`,
+      nextStep: `Check that connections to ${named.name} port ${port} arrive there, at the same port. If they do: ${nextStep}`,
+    };
+  return {
+    verdict: 'fail',
+    found: `${call.state === 'refused' ? 'refused' : found}; a node would listen on ${named.bound}, which ${named.name} means on its own host`,
+    nextStep: `Check that the name has the same address on both hosts (\`getent ahosts ${named.name}\`). If it has: ${nextStep}`,
+  };
+}
+
+/** Judges the connection without our listener, by the answer of the other system or program. */
+function withoutListener(state: CallState, why: string | null): Judgement {
+  if (isAnswered(state)) return { verdict: 'pass', found: 'reached; another program has the port now', nextStep: null };
+  if (state === 'refused')
+    return {
+      verdict: 'unknown',
+      found: `refused; the check could not listen there (${why ?? 'unknown'})`,
+      nextStep: null,
+    };
+  return { verdict: 'fail', ...blocked(state, 0) };
+}
+
+function isAnswered(state: CallState): boolean {
+  return state === 'other' || state === 'reset';
+}
+
+function blocked(state: CallState, port: number): Pick<CheckLink, 'found' | 'nextStep'> {
+  const open = `Allow this traffic: check the firewalls on both hosts and between them${port === 0 ? '' : ` (port ${port}/tcp)`}.`;
+  switch (state) {
+    case 'timeout':
+      return { found: 'no answer: packets are dropped', nextStep: open };
+    case 'refused':
+    case 'reset':
+      return { found: 'rejected by a firewall, although this check is listening there', nextStep: open };
+    case 'unresolved':
+      return {
+        found: "the other host's name is unknown there",
+        nextStep: 'Add the name to DNS or to /etc/hosts, or change the address of that host to an IP address.',
+      };
+    case 'other':
+      return {
+        found: 'a different program answers',
+        nextStep: 'Check that the address leads to that host, and to the same port there.',
+      };
+    default:
+      return {
+        found: 'no route to the host',
+        nextStep: 'Check the routes between the two hosts, and their addresses.',
+      };
+  }
+}
+
+function median(values: readonly number[]): number | null {
+  return [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)] ?? null;
+}

@@ -1,0 +1,271 @@
+/**
+ * An operation's exclusive access to a cluster. It holds the lock on the hosts from before the first change until
+ * after the last one. The record on the hosts says that the operation is running, and later how it ended.
+ */
+import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import type { CommandLog } from '../../state/audit/command-log.ts';
+import { consoleIdOf, holderOf, loginHere } from '../../state/audit/this-console.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+import type { OperationRun } from '../../state/operations/operations.ts';
+import { generationOf } from '../../state/store/records.ts';
+import type { ApplyContext } from '../install/host/context.ts';
+import type { LockFence } from '../install/host/lock-fence.ts';
+import type { ClaimPlace, ClaimRequest, Lock } from '../runner/change.ts';
+import { askHost, type MemberHost } from './ask-host.ts';
+import { claimedSequence, digestOf, type RecordedOperation, recordOf, signRecord } from './cluster-record.ts';
+import { type Judging, refuseOthersRecords, type SeenOn } from './judge.ts';
+import { keepKnownRecord, knownRecord } from './known-records.ts';
+import { askedHostsOf, hostsOf, judgingOf, lookAtRecord, seenIn } from './look-at-record.ts';
+import { OperationLock } from './operation-lock.ts';
+
+/** A console that reaches only former members may go on writing records there. They must never count as the newer ones. */
+const RECORDS_PER_GENERATION = 1_000_000;
+const WHOLE = { hostId: null, host: null };
+
+export class Claim implements Lock {
+  /** Like the operation's own `run`, but its signal also aborts when the lock is lost. */
+  readonly run: OperationRun;
+  readonly #parts: ApplyContext;
+  readonly #request: ClaimRequest;
+  readonly #log: CommandLog;
+  readonly #startedAtUnixMs: number;
+  readonly #lock: OperationLock;
+  /** A larger operation releases the lock. */
+  readonly #isPart: boolean;
+  #leastSequence = 0;
+  #state: 'free' | 'taken' | 'recorded' = 'free';
+
+  constructor(parts: ApplyContext, request: ClaimRequest, at: ClaimPlace) {
+    this.#parts = parts;
+    this.#request = request;
+    this.#log = at.log;
+    this.#startedAtUnixMs = parts.clock();
+    const outer = at.outer instanceof OperationLock ? at.outer : null;
+    this.#isPart = outer !== null;
+    this.#lock = outer ?? new OperationLock(parts, { title: request.title, mayVanish: this.#mayVanish }, at);
+    this.run = { ...at.run, signal: AbortSignal.any([at.run.signal, this.#lock.lost]) };
+  }
+
+  get #mayVanish(): boolean {
+    return this.#request.needs === 'reachable';
+  }
+
+  /** True since the lock was taken. From then on, hosts may have been changed. */
+  get isTaken(): boolean {
+    return this.#state !== 'free';
+  }
+
+  /** Why the operation lost its lock. null: it has not. */
+  get loss(): FailureError | null {
+    return this.#lock.loss;
+  }
+
+  /** For scripts that change a host. */
+  readonly fence = (place: HostPlace): LockFence => this.#fence(place, this.#mayVanish);
+
+  /** For scripts that remove a node from its host together with the lock. */
+  readonly fenceOfLeaving = (place: HostPlace): LockFence => this.#fence(place, true);
+
+  /** Like `fence`, but null on a host that was not locked, such as that of a node which a recovery leaves out. */
+  guardOn({ host, place }: { host: { hostId: string }; place: HostPlace }): LockFence | null {
+    return this.#lock.hosts.held.some(({ at }) => at.host.hostId === host.hostId) ? this.fence(place) : null;
+  }
+
+  #fence(place: HostPlace, mayVanish: boolean): LockFence {
+    const { clusterId } = this.#request.cluster;
+    return { path: place.operationLock(clusterId), token: this.#lock.token, mayVanish };
+  }
+
+  /** See `lookAtRecord`. */
+  look(): Promise<boolean> {
+    return lookAtRecord(this.#parts, this.#request.cluster, { signal: this.run.signal, log: this.#log });
+  }
+
+  /**
+   * Takes the lock and records that the operation is running. Throws FailureError `lockedByOther`, `behind`,
+   * `recordNotOurs`, `noMajority`. Then nothing was changed.
+   */
+  async take(): Promise<void> {
+    if (this.#state !== 'free') return;
+    await this.run.step({ ...WHOLE, step: 'Lock' }, async () => {
+      this.#state = 'taken';
+      const { needs } = this.#request;
+      const hosts = askedHostsOf(this.#parts, this.#request.cluster).filter(
+        ({ member }) => typeof needs === 'string' || needs.nodeIds.includes(member.nodeId),
+      );
+      const { said, unreached } = await this.#lock.hosts.take(hosts);
+      await this.#checkRecords(said);
+      const lasting = new Set(hosts.filter(({ member }) => !member.isLeaving).map(({ host }) => host.name));
+      const held = [...lasting].filter((name) => said.some(({ host }) => host === name)).length;
+      if (typeof needs !== 'string' && unreached.length > 0) throw notLocked(unreached);
+      if (needs === 'majority' && held <= lasting.size / 2) throw this.#noMajority(lasting.size, held, unreached);
+      if (needs === 'some' && held === 0) throw this.#noMajority(lasting.size, held, unreached);
+      await this.#write('inProgress', null);
+      this.#state = 'recorded';
+      const over = said.filter(({ kept }) => kept.lock === 'expired').map(sayTakenOver);
+      const away = unreached.map((one) => `not on ${one}`);
+      return {
+        state: said.length === 0 ? 'skipped' : 'succeeded',
+        detail: [
+          said.length === 0
+            ? 'no host can be locked'
+            : `on ${new Set(said.map(({ host }) => host)).size} of ${new Set(hosts.map(({ host }) => host.name)).size} hosts`,
+          ...away,
+          ...over,
+        ].join('; '),
+      };
+    });
+  }
+
+  /** Like `take`, after this node was stored. A lock that is held already is extended to its host. */
+  async takeWith({ nodeId }: { nodeId: string }): Promise<void> {
+    if (this.#state === 'free') return this.take();
+    const isHeld = this.#lock.hosts.held.some(({ at }) => at.member.nodeId === nodeId);
+    const hosts = isHeld ? [] : this.#hosts().filter(({ member }) => member.nodeId === nodeId);
+    const { said, unreached } = await this.#lock.hosts.take(hosts);
+    if (unreached.length > 0) throw notLocked(unreached);
+    await this.#checkRecords(said);
+    await this.recordProgress();
+  }
+
+  /** Hosts take only a record with a higher number than theirs, even if theirs is superseded. */
+  async #checkRecords(said: readonly SeenOn[]): Promise<void> {
+    refuseOthersRecords(said, await this.#judging());
+    const numbers = said.map(({ kept }) => claimedSequence(kept.recordText ?? '') ?? 0);
+    this.#leastSequence = Math.max(this.#leastSequence, ...numbers);
+  }
+
+  #noMajority(all: number, held: number, unreached: readonly string[]): FailureError {
+    const { name } = this.#request.cluster;
+    return new FailureError({
+      kind: 'noMajority',
+      message: `${held} of the ${all} hosts of ${name} can be locked, which is not a majority: another console might work with the others. Not reached: ${unreached.join('; ')}. Nothing was changed.`,
+      nextStep: 'Make the hosts reachable again, then run this again.',
+    });
+  }
+
+  /** Records what the store has now, so that another console can finish the operation. Throws FailureError `behind`. */
+  async recordProgress(): Promise<void> {
+    await this.#write('inProgress', null);
+  }
+
+  /** Like `recordProgress`, after a generation has begun. An abandoned one may have used its numbers. */
+  async recordGeneration(): Promise<void> {
+    const known = knownRecord(this.#parts.store, this.#request.cluster.clusterId)?.sequence ?? 0;
+    this.#leastSequence = (Math.floor(known / RECORDS_PER_GENERATION) + 1) * RECORDS_PER_GENERATION;
+    await this.recordProgress();
+  }
+
+  /** Records the success on the hosts, then releases the lock. Throws FailureError `notRecorded`, `behind`. */
+  async succeed(outcome: string): Promise<void> {
+    if (this.#state === 'free') return;
+    const members = this.#hosts().filter(({ member }) => !member.isLeaving).length;
+    if (members > 0) await this.run.step({ ...WHOLE, step: 'Record' }, () => this.#recordEnd(outcome, members));
+    this.#state = 'free';
+    if (!this.#isPart) await this.#lock.release();
+  }
+
+  async #recordEnd(outcome: string, members: number) {
+    const { pair } = await this.#parts.keysOf(this.#request.cluster.clusterId).authorityHere();
+    if (pair === null)
+      return { state: 'skipped', detail: 'not written: this console does not have the key that signs it' } as const;
+    const written = await this.#write('succeeded', outcome);
+    const isEnough = written > (this.#request.needs === 'some' ? 0 : members / 2);
+    if (isEnough) return { state: 'succeeded', detail: `on ${written} of ${members} hosts` } as const;
+    throw new FailureError({
+      kind: 'notRecorded',
+      message: `The operation completed, but its record was written on only ${written} of ${members} hosts: other consoles may not learn of it.`,
+      nextStep: 'Make the hosts reachable again, then run this again to write the record.',
+    });
+  }
+
+  /** Records the failure where possible, then releases the lock. Never throws. */
+  async fail(reason: string): Promise<void> {
+    const { log } = this.#parts;
+    if (this.#state === 'free') return;
+    try {
+      const signal = AbortSignal.timeout(limitMs.parting);
+      if (this.#state === 'recorded' && this.loss === null) await this.#write('failed', reason, signal);
+    } catch (error) {
+      log.warn({ err: error }, 'failure of the operation not recorded');
+    }
+    if (!this.#isPart) await this.#lock.release();
+  }
+
+  /**
+   * Writes the record, if this console has the key to sign it. Returns the number of remaining members' hosts that
+   * have it. Throws FailureError `behind` if another console was faster.
+   */
+  async #write(result: RecordedOperation['result'], outcome: string | null, signal = this.run.signal): Promise<number> {
+    const { store, keysOf } = this.#parts;
+    const { clusterId } = this.#request.cluster;
+    const { pair } = await keysOf(clusterId).authorityHere();
+    const issuer = (await keysOf(clusterId).issuer())?.chain;
+    const cluster = store.getCluster(clusterId);
+    const members = this.#hosts();
+    if (pair === null || cluster === null || members.length === 0) return 0;
+    const first = (generationOf(cluster) - 1) * RECORDS_PER_GENERATION;
+    const sequence = Math.max(knownRecord(store, clusterId)?.sequence ?? 0, first, this.#leastSequence) + 1;
+    const order = result === 'succeeded' && this.#request.endsOrder ? undefined : cluster.order;
+    const lastOperation = this.#operation(result, outcome);
+    const record = recordOf({ cluster: { ...cluster, order }, members, issuer, sequence, lastOperation });
+    const text = signRecord(record, pair);
+    // Uses up the number even if writing fails, so that two records of a console never have the same one.
+    keepKnownRecord(store, clusterId, { sequence, digest: digestOf(text) });
+    const change = { kind: 'write', text, sequence } as const;
+    const ask = { what: 'write the record', change, holder: holderOf(store), token: this.#lock.token, signal };
+    const answers = await Promise.allSettled(
+      this.#lock.hosts.held.map(async ({ at, made }) => {
+        const answer = await askHost(this.#parts, at, { ...ask, log: this.#log });
+        for (const path of answer.made) made.add(path);
+        // A recovery may have made a former member a member again since its host was locked.
+        const isMember = !at.member.isLeaving || store.getMember(at.member.nodeId)?.isLeaving === false;
+        return { isWritten: answer.done === 'written' && isMember, seen: seenIn(at, answer) };
+      }),
+    );
+    const heard = answers.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
+    refuseOthersRecords(
+      heard.flatMap(({ seen }) => seen),
+      await this.#judging(),
+    );
+    return heard.filter(({ isWritten }) => isWritten).length;
+  }
+
+  #operation(result: RecordedOperation['result'], outcome: string | null): RecordedOperation {
+    const { store, clock } = this.#parts;
+    const { kind, title } = this.#request;
+    return {
+      operationId: this.run.operationId,
+      kind,
+      title,
+      who: loginHere(),
+      consoleId: consoleIdOf(store),
+      startedAtUnixMs: this.#startedAtUnixMs,
+      endedAtUnixMs: result === 'inProgress' ? null : clock(),
+      result,
+      outcome,
+    };
+  }
+
+  #hosts(): MemberHost[] {
+    return hostsOf(this.#parts, this.#request.cluster);
+  }
+
+  #judging(): Promise<Judging> {
+    return judgingOf(this.#parts, this.#request.cluster);
+  }
+}
+
+function notLocked(unreached: readonly string[]): FailureError {
+  return new FailureError({
+    kind: 'unreachable',
+    message: `The lock could not be taken on ${unreached.join('; ')}. Nothing was changed.`,
+    nextStep: 'Run this again: it goes on with the hosts that answer then.',
+  });
+}
+
+function sayTakenOver({ host, kept }: SeenOn): string {
+  const by = kept.owner === null ? 'another console' : `${kept.owner.who} ("${kept.owner.title}")`;
+  return `taken over on ${host} from ${by}, whose lock had expired`;
+}

@@ -1,0 +1,181 @@
+/**
+ * The record of a cluster that its hosts store for other consoles: its members, how to reach their hosts, its
+ * versions, and the last change. Contains no secrets.
+ *
+ * The file is one JSON object. The cluster's authority signs all other fields in canonical form.
+ * docs/internals/adr/0013-shared-record.md explains what the signature proves.
+ */
+import { createHash, createPrivateKey, sign, verify, X509Certificate } from 'node:crypto';
+import * as z from 'zod';
+import { hasOwnNetwork } from '../../../contract/host-network.ts';
+import { hostAddressSchema } from '../../../contract/model.ts';
+import { newClusterSettings } from '../../../contract/settings.ts';
+import type { KeyPair } from '../../state/certificates/certificates.ts';
+import { fingerprintOf } from '../../state/certificates/validity.ts';
+import {
+  type StoredCluster,
+  type StoredHost,
+  type StoredMember,
+  storedClusterSchema,
+  storedMemberSchema,
+} from '../../state/store/records.ts';
+import { canonicalJson } from '../install/plan/canonical-json.ts';
+
+export const recordedOperationSchema = z.object({
+  operationId: z.string(),
+  kind: z.string(),
+  title: z.string(),
+  /** User and computer of the console that made the change. */
+  who: z.string(),
+  consoleId: z.string(),
+  /** Times are on that console's clock. */
+  startedAtUnixMs: z.number(),
+  endedAtUnixMs: z.number().nullable(),
+  /** `inProgress` remains if the console was killed. */
+  result: z.enum(['inProgress', 'succeeded', 'failed']),
+  outcome: z.string().nullable(),
+});
+export type RecordedOperation = z.infer<typeof recordedOperationSchema>;
+
+/** How the writing console reaches the host. Does not contain its login. */
+const recordedHostSchema = hostAddressSchema.omit({ auth: true });
+
+export const clusterRecordSchema = z.object({
+  /** 2: it has fields that earlier releases would drop when they write it again. They refuse it instead. */
+  formatVersion: z.literal([1, 2]),
+  /** Increases with each write by any console. */
+  sequence: z.number().int().min(1),
+  cluster: storedClusterSchema.omit({
+    origin: true,
+    lifecycle: true,
+    beforeDestroy: true,
+    wasProvisioned: true,
+    duties: true,
+  }),
+  /** Without host ids, because each console has its own. */
+  members: z
+    .array(storedMemberSchema.omit({ clusterId: true, hostId: true }).extend({ host: recordedHostSchema }))
+    .min(1),
+  /** The chain of the intermediate that signs for the nodes, as PEM. */
+  issuer: z.array(z.string()).optional(),
+  lastOperation: recordedOperationSchema,
+});
+export type ClusterRecord = z.infer<typeof clusterRecordSchema>;
+
+const signatureSchema = z.object({
+  algorithm: z.literal('ecdsa-p256-sha256'),
+  /** SHA-256 of the authority's certificate, like `AuthorityFingerprint`. */
+  authority: z.string(),
+  /** DER format as base64. */
+  value: z.string(),
+});
+const signedSchema = z.object({ signature: signatureSchema });
+const numberedSchema = clusterRecordSchema.pick({ sequence: true });
+const objectSchema = z.record(z.string(), z.unknown());
+
+export interface RecordParts {
+  readonly cluster: StoredCluster;
+  readonly members: readonly { readonly member: StoredMember; readonly host: StoredHost }[];
+  readonly issuer?: readonly string[] | undefined;
+  readonly sequence: number;
+  readonly lastOperation: RecordedOperation;
+}
+
+export function recordOf({ cluster, members, issuer, sequence, lastOperation }: RecordParts): ClusterRecord {
+  // Removes fields that are not in the schema.
+  return clusterRecordSchema.parse({
+    formatVersion: hasLaterFields({ cluster, members }) ? 2 : 1,
+    sequence,
+    cluster,
+    members: members.map(({ member, host }) => ({ ...member, host })),
+    ...(issuer && { issuer }),
+    lastOperation,
+  });
+}
+
+function hasLaterFields({ cluster, members }: Pick<RecordParts, 'cluster' | 'members'>): boolean {
+  const everyMs = cluster.settings?.backupEveryMs;
+  const later = [
+    cluster.trust,
+    cluster.order,
+    cluster.duties?.backups,
+    // Not the usual schedule, or earlier releases could take over no new cluster at all.
+    everyMs === newClusterSettings.backupEveryMs ? undefined : everyMs,
+    cluster.settings?.leaderSite,
+    cluster.settings?.tlsSans,
+    ...members.flatMap(({ host, member }) => [host.labels, member.loggedClientAddress]),
+  ];
+  const addressed = [...cluster.founders, ...members.flatMap(({ host, member }) => [host, member])];
+  return later.some((field) => field !== undefined) || addressed.some(hasOwnNetwork);
+}
+
+/** Returns the text of the file. */
+export function signRecord(record: ClusterRecord, authority: KeyPair): string {
+  const value = sign('sha256', signedBytes(record), createPrivateKey(authority.key)).toString('base64');
+  const signature = { algorithm: 'ecdsa-p256-sha256', authority: fingerprintOf(authority.certificate), value };
+  return `${JSON.stringify({ ...record, signature }, null, 2)}\n`;
+}
+
+/** A record with a valid signature of a trusted authority. */
+export interface SignedRecord {
+  readonly record: ClusterRecord;
+  readonly text: string;
+  /** SHA-256 of the text. */
+  readonly digest: string;
+  readonly authority: string;
+}
+
+/** `authorities`: certificates as PEM. Throws RangeError with the reason if the record is not valid. */
+export function verifyRecord(text: string, authorities: readonly string[]): SignedRecord {
+  const { signature: found, ...signed } = parseObject(text);
+  const signature = signatureSchema.safeParse(found);
+  if (!signature.success) throw new RangeError('it is not signed');
+  const { authority, value } = signature.data;
+  const certificate = authorities.find((one) => fingerprintOf(one) === authority);
+  if (certificate === undefined) throw new RangeError(`it is signed by the CA ${authority}, not by the expected one`);
+  // Verifies the whole content, including fields that this version does not know.
+  const isTrue = verify(
+    'sha256',
+    signedBytes(signed),
+    new X509Certificate(certificate).publicKey,
+    Buffer.from(value, 'base64'),
+  );
+  if (!isTrue) throw new RangeError('its signature does not match its content');
+  const record = clusterRecordSchema.safeParse(signed);
+  if (!record.success) throw new RangeError('it was written by a version of Synod that this one does not know');
+  return { record: record.data, text, digest: digestOf(text), authority };
+}
+
+/** The number in a record, without verifying it. null: none. */
+export function claimedSequence(text: string): number | null {
+  try {
+    return numberedSchema.parse(JSON.parse(text)).sequence;
+  } catch {
+    return null;
+  }
+}
+
+/** The authority that the file claims as its signer, unverified. null: none. */
+export function claimedAuthority(text: string): string | null {
+  try {
+    return signedSchema.parse(JSON.parse(text)).signature.authority;
+  } catch {
+    return null;
+  }
+}
+
+export function digestOf(text: string): string {
+  return createHash('sha256').update(text).digest('hex');
+}
+
+function parseObject(text: string): Record<string, unknown> {
+  try {
+    return objectSchema.parse(JSON.parse(text));
+  } catch {
+    throw new RangeError('it is not a record');
+  }
+}
+
+function signedBytes(record: object): Buffer {
+  return Buffer.from(canonicalJson(record), 'utf8');
+}

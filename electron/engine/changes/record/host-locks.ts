@@ -1,0 +1,152 @@
+/**
+ * Takes, renews and releases the operation lock on a cluster's hosts. The hosts are asked in the order of their
+ * members' slots. The first one that answers decides: the others are only asked after it has given its lock. So if
+ * two consoles start at the same time, exactly one continues, and the other has changed nothing.
+ */
+import type { Logger } from 'pino';
+import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+import type { FleetStore } from '../../state/store/store.ts';
+import type { HostAnswer, MemberHost, RecordChange } from './ask-host.ts';
+import { lockedByOther, lockLost, type SeenOn } from './judge.ts';
+
+interface AskOptions {
+  readonly signal?: AbortSignal;
+  /** false: not recorded in the audit log. */
+  readonly isLogged?: boolean;
+}
+
+export interface LocksOptions {
+  readonly ask: (at: MemberHost, what: string, change: RecordChange, options?: AskOptions) => Promise<HostAnswer>;
+  readonly lock: { readonly lines: string; readonly ttlSeconds: number };
+  readonly store: FleetStore;
+  readonly log: Logger;
+  /** The operation itself removes the lock from a host, together with everything else. */
+  readonly mayVanish: boolean;
+  readonly onLost: (failure: FailureError) => void;
+}
+
+interface Held {
+  at: MemberHost;
+  /** Folders that were created for the operation. Empty ones are deleted at the end. */
+  readonly made: Set<string>;
+}
+
+export interface Taken {
+  /** What was on each locked host before. */
+  readonly said: readonly SeenOn[];
+  /** Host with the reason. */
+  readonly unreached: readonly string[];
+}
+
+export class HostLocks {
+  readonly #options: LocksOptions;
+  readonly #held: Held[] = [];
+  /** Hosts that were asked for the lock but did not answer. They may have given it. */
+  readonly #unsure: Held[] = [];
+  #renewing: NodeJS.Timeout | null = null;
+
+  constructor(options: LocksOptions) {
+    this.#options = options;
+  }
+
+  /** Locked hosts that still have a node of the cluster. */
+  get held(): readonly Held[] {
+    return this.#held.filter((one) => this.#isMember(one));
+  }
+
+  #isMember({ at }: Held): boolean {
+    return this.#options.store.getMember(at.member.nodeId) !== null;
+  }
+
+  /**
+   * Throws FailureError `lockedByOther`, `foreignFiles`, `noFlock`. Then the caller must still release the locks that
+   * were taken.
+   */
+  async take(all: readonly MemberHost[]): Promise<Taken> {
+    const said: SeenOn[] = [];
+    const unreached: string[] = [];
+    const takeOn = async (at: MemberHost) => {
+      try {
+        said.push(await this.#takeOn(at));
+      } catch (error) {
+        if (!(error instanceof SshError) || error.kind === 'aborted') throw error;
+        if (error.kind === 'outcomeUnknown') this.#unsure.push({ at, made: new Set() });
+        unreached.push(`${at.host.name} (${failureOf(error).message})`);
+      }
+    };
+    // Starts with the first lock, because waiting for a host may take longer than a lock lasts.
+    this.#renewing ??= setInterval(this.#renewer(), (this.#options.lock.ttlSeconds * 1000) / 4);
+    const rest = [...all];
+    for (let next = rest.shift(); next !== undefined; next = said.length === 0 ? rest.shift() : undefined)
+      await takeOn(next);
+    const ends = await Promise.allSettled(rest.map(takeOn));
+    for (const end of ends) if (end.status === 'rejected') throw end.reason;
+    return { said, unreached };
+  }
+
+  async #takeOn(at: MemberHost): Promise<SeenOn> {
+    const { ask, lock } = this.#options;
+    const host = at.host.name;
+    const { done, made, kept } = await ask(at, 'take the operation lock', { kind: 'take', ...lock });
+    if (kept === null)
+      throw new FailureError({
+        kind: 'recordFailed',
+        host,
+        message: `The answer from ${host} about the operation lock cannot be parsed.`,
+        nextStep: 'Run it again; if it fails again, check that base64 and flock work there.',
+      });
+    if (done !== 'taken') throw lockedByOther({ host, kept }, at.cluster);
+    // An earlier part of the operation may have locked it.
+    const before = this.#held.find((one) => one.at.member.nodeId === at.member.nodeId);
+    if (before === undefined) this.#held.push({ at, made: new Set(made) });
+    else before.at = at;
+    return { host, kept };
+  }
+
+  /** Renews each host's lock separately, so that one slow host does not delay the others. */
+  #renewer(): () => void {
+    const underWay = new Set<Held>();
+    return () => {
+      for (const held of this.held) {
+        if (underWay.has(held)) continue;
+        underWay.add(held);
+        void this.#renewOn(held).finally(() => underWay.delete(held));
+      }
+    };
+  }
+
+  /** If a host does not answer, asks it again later. Only its answer decides. */
+  async #renewOn(held: Held): Promise<void> {
+    const { ask, lock, log, mayVanish, onLost } = this.#options;
+    const { at } = held;
+    try {
+      const { kept } = await ask(at, 'renew the operation lock', { kind: 'renew', ...lock }, { isLogged: false });
+      const isExpected = mayVanish || this.#options.store.getMember(at.member.nodeId)?.isLeaving === true;
+      const isLost = kept !== null && (kept.lock !== 'free' || !isExpected);
+      if (isLost && this.#isMember(held)) onLost(lockLost({ host: at.host.name, kept }, at.cluster));
+    } catch (error) {
+      log.info({ host: at.host.name, failure: failureOf(error).message }, 'operation lock not renewed yet');
+    }
+  }
+
+  /** Always call this at the end. Never throws. */
+  async release(): Promise<void> {
+    const { ask, log } = this.#options;
+    if (this.#renewing !== null) clearInterval(this.#renewing);
+    // On hosts that the cluster has left, the lock was deleted with the other files.
+    const left = [...this.held, ...this.#unsure.filter((one) => this.#isMember(one))];
+    const signal = AbortSignal.timeout(limitMs.parting);
+    await Promise.all(
+      left.map(async ({ at, made }) => {
+        try {
+          await ask(at, 'release the operation lock', { kind: 'release', made: [...made] }, { signal });
+        } catch (error) {
+          const failure = failureOf(error).message;
+          log.warn({ host: at.host.name, failure }, 'operation lock not released: it expires by itself');
+        }
+      }),
+    );
+  }
+}

@@ -1,0 +1,147 @@
+/** Judges whether a console may change a cluster, from the records and locks on its hosts. */
+import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import { fingerprintOf } from '../../state/certificates/validity.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { type Advice, advice, asNextStep } from '../../state/failures/pure/advice.ts';
+import { generationOf, type StoredCluster } from '../../state/store/records.ts';
+import type { LockAndRecord } from './ask-host.ts';
+import { claimedAuthority, claimedSequence, digestOf, type SignedRecord, verifyRecord } from './cluster-record.ts';
+import type { KnownRecord } from './known-records.ts';
+
+export interface SeenOn {
+  readonly host: string;
+  readonly kept: LockAndRecord;
+}
+
+export interface Judging {
+  readonly cluster: Pick<StoredCluster, 'name' | 'clusterId' | 'place' | 'beginnings'>;
+  /** null: this console has not written a record yet. */
+  readonly known: KnownRecord | null;
+  /** Certificates of the authority that this console has. */
+  readonly authorities: readonly string[];
+}
+
+/** True if all hosts have the record that this console knows, and its operation succeeded. */
+export function isSettled(seen: readonly SeenOn[], { known, authorities }: Judging): boolean {
+  return seen.every(({ kept: { recordText } }) => {
+    if (recordText === null || known === null || digestOf(recordText) !== known.digest) return false;
+    if (!isOfKnownAuthority(recordText, authorities)) return false;
+    return verifyRecord(recordText, authorities).record.lastOperation.result === 'succeeded';
+  });
+}
+
+/** Throws FailureError `recordNotOurs`, `behind`. */
+export function refuseOthersRecords(seen: readonly SeenOn[], judging: Judging): void {
+  const { known } = judging;
+  for (const { host, kept } of seen) {
+    if (kept.recordText === null || isOutdated(kept.recordText, judging)) continue;
+    // This console's own record may be signed by an authority that it has abandoned since.
+    if (digestOf(kept.recordText) === known?.digest) continue;
+    const found = verified(host, kept.recordText, judging);
+    if (known?.rivals?.includes(found.digest) || isSuperseded(found, judging.cluster)) continue;
+    if (found.record.sequence >= (known?.sequence ?? 0)) throw behind(host, found, judging);
+  }
+}
+
+/** True if a later generation has served. A console that has abandoned a recovery of its own may still have a higher number. */
+export function isSuperseded(
+  { record }: SignedRecord,
+  { beginnings = [] }: Pick<StoredCluster, 'beginnings'>,
+): boolean {
+  return beginnings.some(({ generation, hasServed }) => hasServed && generation > generationOf(record.cluster));
+}
+
+/** True for an older record. It will be replaced anyway, and a previous authority may have signed it. */
+function isOutdated(text: string, { known }: Judging): boolean {
+  const sequence = claimedSequence(text);
+  return known !== null && sequence !== null && sequence < known.sequence;
+}
+
+function isOfKnownAuthority(text: string, authorities: readonly string[]): boolean {
+  return authorities.some((one) => fingerprintOf(one) === claimedAuthority(text));
+}
+
+/** Advice for a record that an unknown authority has signed. Only a person can decide to trust it. null: it is known. */
+export function wayToNewAuthority(host: string, text: string, authorities: readonly string[]): Advice | null {
+  const authority = claimedAuthority(text);
+  if (authority === null || isOfKnownAuthority(text, authorities)) return null;
+  return advice(
+    `If another console replaced the cluster's CA and shows ${authority} as the new one, take the cluster over with that fingerprint.`,
+    { kind: 'adoptCluster', host, authority },
+  );
+}
+
+/** A next step with `way`, if there is one, and `other` as the alternative. `other` starts in lower case. */
+export function orElse(way: Advice | null, other: string) {
+  return way === null
+    ? asNextStep(`${other.charAt(0).toUpperCase()}${other.slice(1)}`)
+    : asNextStep(way, `Otherwise ${other}`);
+}
+
+function verified(host: string, text: string, { cluster, authorities }: Judging): SignedRecord {
+  const path = hostPlace(cluster.place, '~').clusterRecord(cluster.clusterId);
+  try {
+    return verifyRecord(text, authorities);
+  } catch (cause) {
+    throw new FailureError(
+      {
+        kind: 'recordNotOurs',
+        host,
+        message: `The record of ${cluster.name} on ${host} cannot be trusted: ${(cause as Error).message}. Nothing was changed.`,
+        ...orElse(
+          wayToNewAuthority(host, text, authorities),
+          `find out who changed ${path} there, remove it, and run this again.`,
+        ),
+      },
+      { cause },
+    );
+  }
+}
+
+function behind(host: string, { record }: SignedRecord, { cluster, known }: Judging): FailureError {
+  const { title, who, startedAtUnixMs } = record.lastOperation;
+  return new FailureError({
+    kind: 'behind',
+    host,
+    message: `Another console changed ${cluster.name} since: "${title}" by ${who} at ${new Date(startedAtUnixMs).toISOString()} (record ${record.sequence} on ${host}; this console knows ${known?.sequence ?? 'none'}). Nothing was changed.`,
+    nextStep: 'Take over the current record from the hosts. Then run this again.',
+    remedies: [{ kind: 'adoptCluster', host }],
+  });
+}
+
+/** The failure if another console holds the lock. */
+export function lockedByOther({ host, kept }: SeenOn, cluster: Judging['cluster']): FailureError {
+  const { owner, leftSeconds } = kept;
+  const path = hostPlace(cluster.place, '~').operationLock(cluster.clusterId);
+  if (kept.lock === 'foreign')
+    return new FailureError({
+      kind: 'foreignFiles',
+      host,
+      message: `${path} on ${host} is reserved for the operation lock of ${cluster.name}, but is something else. Nothing was changed.`,
+      nextStep: 'See what it is, remove it if nobody needs it, then run this again.',
+    });
+  const by = owner === null ? 'an unknown console' : `${owner.who} (console ${owner.consoleId})`;
+  const what = owner === null ? '' : `: "${owner.title}", ${owner.operationId}, since ${sayTime(owner.sinceUnixMs)}`;
+  return new FailureError({
+    kind: 'lockedByOther',
+    host,
+    message: `${cluster.name} is being worked on by ${by}${what}. Its lock on ${host} expires in ${leftSeconds} s unless it is renewed. Nothing was changed.`,
+    nextStep: `Wait until that has ended, then run this again; the lock of a console that is gone ends by itself within ${leftSeconds} s.`,
+  });
+}
+
+/** The failure if the lock was lost while the operation was running. */
+export function lockLost({ host, kept }: SeenOn, cluster: Pick<StoredCluster, 'name'>): FailureError {
+  const by = kept.owner === null ? '' : ` by ${kept.owner.who}: "${kept.owner.title}"`;
+  const now = kept.lock === 'free' ? 'it is gone by now' : `it is held${by}`;
+  return new FailureError({
+    kind: 'lockLost',
+    host,
+    message: `The operation lock of ${cluster.name} on ${host} is not this operation's any more: ${now}. It was not renewed in time (this computer slept, or was cut off), and another one took it. What was done until then stays.`,
+    nextStep: 'See what the other console did, and run this again after it.',
+  });
+}
+
+function sayTime(unixMs: number): string {
+  return `${new Date(unixMs).toISOString()} by its own clock`;
+}

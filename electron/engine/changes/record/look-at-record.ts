@@ -1,0 +1,75 @@
+/**
+ * Reads record and lock from all hosts of a cluster and compares them with what this console knows. Changes nothing.
+ */
+import type { CommandLog } from '../../state/audit/command-log.ts';
+import { holderOf } from '../../state/audit/this-console.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
+import type { ClusterContext } from '../install/host/context.ts';
+import { type HostAnswer, type MemberHost, readHost } from './ask-host.ts';
+import { isSettled, type Judging, refuseOthersRecords, type SeenOn } from './judge.ts';
+import { knownRecord } from './known-records.ts';
+
+/**
+ * True if all hosts have the record that this console knows, and its operation succeeded. A host that does not answer
+ * counts as one without it. Throws FailureError `behind`, `recordNotOurs`.
+ */
+export async function lookAtRecord(
+  parts: ClusterContext,
+  cluster: StoredCluster,
+  { signal, log }: { signal: AbortSignal; log: CommandLog | null },
+): Promise<boolean> {
+  const judging = await judgingOf(parts, cluster);
+  const { seen, hosts } = await seeRecords(parts, cluster, { signal, log });
+  // Without keys, the cluster has no valid record yet.
+  if (judging.authorities.length === 0) return false;
+  refuseOthersRecords(seen, judging);
+  return seen.length === hosts.length && isSettled(seen, judging);
+}
+
+export interface SeenRecords {
+  readonly seen: readonly SeenOn[];
+  readonly hosts: readonly MemberHost[];
+  /** Hosts that did not answer, with the reason. */
+  readonly unreached: readonly { readonly host: string; readonly error: unknown }[];
+}
+
+/** Asks all hosts of the cluster in parallel. Never throws. */
+export async function seeRecords(
+  parts: ClusterContext,
+  cluster: StoredCluster,
+  { signal, log }: { signal: AbortSignal; log: CommandLog | null },
+): Promise<SeenRecords> {
+  const hosts = askedHostsOf(parts, cluster);
+  const holder = holderOf(parts.store);
+  const ask = { holder, signal, log };
+  const answers = await Promise.allSettled(hosts.map(async (at) => seenIn(at, await readHost(parts, at, ask))));
+  return {
+    hosts,
+    seen: answers.flatMap((one) => (one.status === 'fulfilled' ? one.value : [])),
+    unreached: answers.flatMap((one, at) =>
+      one.status === 'rejected' ? [{ host: hosts[at]?.host.name ?? '', error: one.reason }] : [],
+    ),
+  };
+}
+
+/** In the order of the members' slots. */
+export function hostsOf({ store, hosts }: ClusterContext, cluster: StoredCluster): MemberHost[] {
+  const { clusterId } = cluster;
+  // Removed members come last. They do not count for a majority.
+  const members = store.listNodes(clusterId);
+  return members.map((member) => ({ cluster, member, host: hosts.get(member.hostId) }));
+}
+
+/** The host of a former member is often gone for good, and waiting for it would delay every operation. */
+export function askedHostsOf(parts: ClusterContext, cluster: StoredCluster): MemberHost[] {
+  return hostsOf(parts, cluster).filter(({ member }) => !member.former || parts.hosts.isReachable(member.hostId));
+}
+
+export async function judgingOf(parts: ClusterContext, cluster: StoredCluster): Promise<Judging> {
+  const { certificates } = await parts.keysOf(cluster.clusterId).authorityHere();
+  return { cluster, known: knownRecord(parts.store, cluster.clusterId), authorities: certificates };
+}
+
+export function seenIn({ host }: MemberHost, { kept }: HostAnswer): SeenOn[] {
+  return kept === null ? [] : [{ host: host.name, kept }];
+}

@@ -1,0 +1,56 @@
+/** An operation's lock on the hosts of one cluster: whose it is, where it is held, and whether it was lost. */
+import { consoleIdOf, holderOf, loginHere } from '../../state/audit/this-console.ts';
+import type { FailureError } from '../../state/failures/failure.ts';
+import type { ApplyContext } from '../install/host/context.ts';
+import type { ClaimPlace, OuterLock } from '../runner/change.ts';
+import { askHost } from './ask-host.ts';
+import { HostLocks } from './host-locks.ts';
+import { lockLines } from './lock-file.ts';
+
+export class OperationLock implements OuterLock {
+  readonly token: string;
+  readonly hosts: HostLocks;
+  readonly #lost = new AbortController();
+  #loss: FailureError | null = null;
+
+  /** Contacts no host. `mayVanish`: the operation itself removes the lock, together with everything else. */
+  constructor(
+    parts: ApplyContext,
+    { title, mayVanish }: { title: string; mayVanish: boolean },
+    { run, log }: ClaimPlace,
+  ) {
+    const { store, lockSeconds: ttlSeconds } = parts;
+    const { operationId: token } = run;
+    const holder = holderOf(store);
+    const sinceUnixMs = parts.clock();
+    const owner = { who: loginHere(), consoleId: consoleIdOf(store), operationId: token, title, sinceUnixMs };
+    const stopped = AbortSignal.any([run.signal, this.lost]);
+    this.token = token;
+    this.hosts = new HostLocks({
+      store,
+      log: parts.log,
+      lock: { lines: lockLines({ ttlSeconds, holder, token, owner }), ttlSeconds },
+      ask: (at, what, change, { signal = stopped, isLogged = true } = {}) =>
+        askHost(parts, at, { what, change, holder, token, signal, log: isLogged ? log : null }),
+      mayVanish,
+      onLost: (failure) => {
+        this.#loss ??= failure;
+        this.#lost.abort();
+      },
+    });
+  }
+
+  /** Aborts when the lock is lost. */
+  get lost(): AbortSignal {
+    return this.#lost.signal;
+  }
+
+  /** Why it was lost. null: it was not. */
+  get loss(): FailureError | null {
+    return this.#loss;
+  }
+
+  release(): Promise<void> {
+    return this.hosts.release();
+  }
+}

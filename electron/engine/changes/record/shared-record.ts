@@ -1,0 +1,38 @@
+/** Reads the record and lock on a cluster's hosts for this console. */
+import type { SharedRecord } from '../../../contract/adoption.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+import { type Advice, failureAsAdvice } from '../../state/failures/pure/advice.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
+import type { ClusterContext } from '../install/host/context.ts';
+import { heldByOther } from './held-by-other.ts';
+import { lockedByOther } from './judge.ts';
+import { judgingOf, lookAtRecord, seeRecords } from './look-at-record.ts';
+import { recordView } from './record-view.ts';
+
+const HELD_WITHIN_MS = 3000;
+
+/**
+ * For short actions that do not take a lock. Throws FailureError `lockedByOther`. Hosts that do not answer do not
+ * prevent the action, because it may be an emergency.
+ */
+export async function refuseWhileHeld(parts: ClusterContext, cluster: StoredCluster): Promise<void> {
+  const held = await heldByOther(parts, cluster, AbortSignal.timeout(HELD_WITHIN_MS));
+  if (held !== null) throw lockedByOther(held, cluster);
+}
+
+/** The record and the operation lock, for people. */
+export async function viewSharedRecord(parts: ClusterContext, cluster: StoredCluster): Promise<SharedRecord> {
+  const signal = new AbortController().signal;
+  const seen = await seeRecords(parts, cluster, { signal, log: null });
+  return recordView(seen, await judgingOf(parts, cluster));
+}
+
+/** Like `lookAtRecord`, but returns the reason as one sentence. null: up to date, as far as the hosts answer. */
+export async function whyBehind(parts: ClusterContext, cluster: StoredCluster): Promise<Advice | null> {
+  try {
+    await lookAtRecord(parts, cluster, { signal: new AbortController().signal, log: null });
+    return null;
+  } catch (error) {
+    return failureAsAdvice(failureOf(error));
+  }
+}

@@ -1,0 +1,125 @@
+/** The account of the loss: what a recovery certainly keeps, what it may keep, and what nobody can know. Pure. */
+import type { ShownOperation, ShownValue } from '../../../../cluster-node/contract/held-slots.ts';
+import { formatDuration, listed, roughly } from '../../../../cluster-node/contract/wording.ts';
+import type { LossAccount } from '../../../contract/recovery.ts';
+import { counted, utcTime } from '../../state/failures/pure/wording.ts';
+import { generationOf } from '../../state/store/records.ts';
+import { countSlots } from '../install/plan/salvage-plan.ts';
+import { type Remains, rivalSince } from './remains.ts';
+
+type Facts = Pick<Remains, 'cluster' | 'nodes' | 'status' | 'generation' | 'disks' | 'plan'>;
+type Figures = Omit<LossAccount, 'entries'>;
+
+const LISTED_AT_MOST = 10;
+const OTHER_SIDE =
+  'The logs of the nodes differ, and only one side is kept. Writes that only the other side acknowledged are lost, and they may be of any age.';
+
+export function accountOf(facts: Facts): LossAccount {
+  const { generation, plan } = facts;
+  const { chosenUpTo, upTo } = plan;
+  const isComplete = plan.isComplete && rivalSince(facts) === null;
+  const emptySlots = countSlots(plan.empty);
+  const figures: Figures = {
+    generation,
+    chosenUpTo,
+    acceptedSlots: upTo - chosenUpTo - emptySlots,
+    emptySlots,
+    lostSlots: Math.max(0, chosenAnywhere(facts) - upTo),
+    isComplete,
+    knownUntilUnixMs: isComplete || plan.isOneSide ? null : knownUntil(facts),
+  };
+  const entry = (label: string, text: string, details: string[] = []) => ({ label, text, details });
+  const unread = facts.nodes.flatMap(({ trouble, host }) => (trouble === null ? [] : host));
+  const lostLabel = unread.length === 0 ? 'Certainly lost' : 'Given up';
+  const entries = [
+    entry('Certainly chosen', sayChosen(facts)),
+    entry('Perhaps acknowledged', sayAccepted(figures), acceptedWrites(facts, figures)),
+    ...(figures.lostSlots > 0 ? [entry(lostLabel, sayLost(figures, upTo, unread))] : []),
+    entry('Unknown', plan.isOneSide ? OTHER_SIDE : sayUnknown(figures, facts.status.nowUnixMs)),
+  ];
+  return { ...figures, entries };
+}
+
+/** For the operation's record. */
+export function inShort({ chosenUpTo, acceptedSlots, lostSlots, isComplete, knownUntilUnixMs }: LossAccount): string {
+  const since = knownUntilUnixMs === null ? 'that' : utcTime(knownUntilUnixMs);
+  const lost = lostSlots === 0 ? '' : `, at least ${lostSlots} lost`;
+  return `chosen up to slot ${chosenUpTo}, ${acceptedSlots} more accepted${lost}; ${isComplete ? 'nothing is missing' : `unknown after ${since}`}`;
+}
+
+/** The last samples of lost nodes count too, and what the survivors have heard from them. */
+function chosenAnywhere({ cluster, generation, status, plan }: Facts): number {
+  // The slots of another side say nothing about this one.
+  if (generation !== generationOf(cluster) || plan.isOneSide) return plan.knownUpTo;
+  const samples = status.members.flatMap(({ observation }) => observation?.sample ?? []);
+  const heard = samples.flatMap((sample) => [sample, ...sample.peers]).map(({ decidedUpTo }) => decidedUpTo ?? 0);
+  return Math.max(plan.knownUpTo, ...heard);
+}
+
+/** No write that was acknowledged before this time is missing. */
+function knownUntil({ cluster, nodes, generation, disks, plan, status }: Facts): number | null {
+  // A value that was only accepted may not be the one that the node executed.
+  const kept = disks.flatMap(({ survey }) => survey.caughtUp).filter((one) => one.decidedUpTo <= plan.chosenUpTo);
+  // Former members may have served beside a later generation, whose writes are all lost.
+  const next = cluster.beginnings?.find((one) => one.generation > generation);
+  const latestUnixMs = generation === generationOf(cluster) ? status.nowUnixMs : next?.beganAtUnixMs;
+  if (kept.length === 0 || latestUnixMs === undefined) return null;
+  return Math.min(
+    latestUnixMs,
+    rivalSince({ cluster, nodes }) ?? latestUnixMs,
+    Math.max(...kept.map(({ atUnixMs }) => atUnixMs)),
+  );
+}
+
+function sayChosen({ plan: { chosenUpTo, isOneSide }, status }: Facts): string {
+  if (chosenUpTo === 0) return 'The disks that were read have nothing.';
+  const there = status.members.find(({ sample }) => sample?.appliedUpTo === chosenUpTo)?.sample;
+  const content = there && !isOneSide ? ` (revision ${there.revision}, ${counted(there.keys, 'key')})` : '';
+  return `Everything up to slot ${chosenUpTo}${content}. It is kept.`;
+}
+
+function sayAccepted({ acceptedSlots, emptySlots }: Figures): string {
+  if (acceptedSlots === 0) return 'Nothing more.';
+  const [were, they] = acceptedSlots === 1 ? ['was', 'It is'] : ['were', 'They are'];
+  const gaps = emptySlots === 0 ? '' : ` No disk has a value for ${counted(emptySlots, 'slot')} in between.`;
+  return `${counted(acceptedSlots, 'later slot')} ${were} accepted and may have been acknowledged. ${they} kept.${gaps}`;
+}
+
+function sayLost({ lostSlots }: Figures, upTo: number, unread: readonly string[]): string {
+  const elsewhere = unread.length === 0 ? '' : ` It may still be on ${listed(unread)}, which could not be read.`;
+  return `At least ${counted(lostSlots, 'slot')} after slot ${upTo}: chosen, but the disks that were read lack the next value.${elsewhere}`;
+}
+
+function sayUnknown({ isComplete, knownUntilUnixMs }: Figures, nowUnixMs: number): string {
+  if (isComplete) return 'Nothing: the disks that were read are a quorum, so no acknowledged write is lost.';
+  if (knownUntilUnixMs === null)
+    return 'Whatever the other nodes acknowledged after that is lost, and it may be of any age: no flight record shows when a node with this data had every acknowledged write. Earlier releases do not record that.';
+  const ago = formatDuration(Math.max(1000, roughly(nowUnixMs - knownUntilUnixMs)));
+  return `Everything after ${utcTime(knownUntilUnixMs)} (${ago} ago). All writes that were acknowledged before then are kept. Later ones that reached only the other nodes are lost.`;
+}
+
+function acceptedWrites({ plan }: Facts, { acceptedSlots }: Figures): string[] {
+  const taken = [...plan.takes].flatMap(([{ survey }, ranges]) =>
+    survey.shown.filter(({ slot }) => ranges.some(({ from, upTo }) => from <= slot && slot <= upTo)),
+  );
+  const lines = taken
+    .toSorted((a, b) => a.slot - b.slot)
+    .slice(0, LISTED_AT_MOST)
+    .map(({ slot, value }) => `slot ${slot}: ${sayValue(value)}`);
+  return lines.length < acceptedSlots && lines.length > 0
+    ? [...lines, `and ${acceptedSlots - lines.length} more`]
+    : lines;
+}
+
+function sayValue(value: ShownValue): string {
+  if (value.kind === 'noOp') return 'no-op';
+  if (value.kind === 'stopEntry') return 'a change of the members, which the recovery replaces';
+  if (value.kind === 'unreadable') return 'unreadable';
+  const operations = value.operations.map(({ operation }) => sayOperation(operation)).join(', ');
+  return value.condition === null ? operations : `transaction: ${operations}`;
+}
+
+function sayOperation(operation: ShownOperation): string {
+  if (operation.kind === 'other') return operation.name;
+  return operation.kind === 'compact' ? 'compact' : `${operation.kind} ${JSON.stringify(operation.key.text)}`;
+}

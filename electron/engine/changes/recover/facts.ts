@@ -1,0 +1,71 @@
+/** Reads what a recovery depends on: the disks that are left, and signs that the majority is not lost. */
+import { existsSync } from 'node:fs';
+import { isServing } from '../../monitoring/status/cluster-status.ts';
+import { isUnproven, unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
+import { generationOf, type StoredCluster } from '../../state/store/records.ts';
+import type { ClusterContext } from '../install/host/context.ts';
+import { askPorts, type PortAnswers } from './ask-ports.ts';
+import { candidatesOf, findRemains, type Look, type Remains } from './remains.ts';
+
+export interface RecoveryFacts extends Remains, PortAnswers {
+  /** Ids of nodes that must not survive. */
+  readonly without: readonly string[];
+  /** Ids of the nodes whose certificates have expired. */
+  readonly expired: readonly string[];
+  /** An interrupted recovery has begun its generation, and this console has the snapshot. */
+  readonly isBegun: boolean;
+  /** The release that this console installs. */
+  readonly releaseVersion: string;
+}
+
+export async function findFacts(parts: ClusterContext, cluster: StoredCluster, look: Look): Promise<RecoveryFacts> {
+  const { without = [] } = look;
+  const [remains, ports, expired] = await Promise.all([
+    findRemains(parts, cluster, look),
+    portsOf(parts, cluster),
+    expiredOf(parts, cluster),
+  ]);
+  const last = cluster.beginnings?.at(-1);
+  const hasSeed = last?.seed.isPlanted || existsSync(parts.seeds.pathOf(cluster.clusterId, generationOf(cluster)));
+  const stage = unfinishedReseed(cluster)?.stage;
+  // An earlier release kept no order once the generation was seen to serve.
+  const mayBeOfEarlier = stage === undefined && cluster.lifecycle === 'incomplete';
+  const isUnfinished =
+    stage === 'begun' || ((stage === 'served' || mayBeOfEarlier) && isServing(remains.status) === true);
+  const isBegun = last?.kind === 'recover' && isUnfinished && hasSeed;
+  return {
+    ...remains,
+    ...ports,
+    without,
+    expired,
+    isBegun,
+    releaseVersion: parts.resources.nodeBundleVersion,
+  };
+}
+
+/** Asks only those of whom the status cannot tell. Without the authority's key nobody can be asked, and no recovery begins. */
+async function portsOf({ nodes, store, keysOf }: ClusterContext, cluster: StoredCluster): Promise<PortAnswers> {
+  const { clusterId } = cluster;
+  const members = isServing(nodes.status(clusterId)) === null ? store.listMembers(clusterId) : [];
+  const former = isUnproven(cluster)
+    ? store.listLeaving(clusterId).filter((one) => one.former?.hasStoodDown === false)
+    : [];
+  const asked = [...members, ...former];
+  const tls =
+    asked.length > 0
+      ? await keysOf(clusterId)
+          .consoleTls()
+          .catch(() => null)
+      : null;
+  return tls === null ? { serving: [], unasked: [] } : askPorts(asked, tls);
+}
+
+async function expiredOf(parts: ClusterContext, cluster: StoredCluster): Promise<string[]> {
+  const keys = parts.keysOf(cluster.clusterId);
+  const expired: string[] = [];
+  for (const member of candidatesOf(parts, cluster)) {
+    const { isExpired, hasKey, validAuthority } = await keys.condition([member]);
+    if (isExpired || (hasKey && validAuthority === null)) expired.push(member.nodeId);
+  }
+  return expired;
+}

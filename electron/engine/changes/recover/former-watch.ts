@@ -1,0 +1,103 @@
+/**
+ * Makes nodes of earlier generations stand down as soon as their hosts answer, but only for a generation that has served.
+ * Until then they may be the only cluster there is. It also acts in a console that did not do the recovery: there, a
+ * sample of a later generation tells.
+ */
+import type { Operation } from '../../../contract/model.ts';
+import { newestServed, sayRival } from '../../monitoring/status/generations.ts';
+import { isUnproven } from '../../monitoring/status/unfinished-order.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+import { generationOf, type StoredCluster } from '../../state/store/records.ts';
+import { isOutdated, type Outdated, standDown } from '../generations/stand-down.ts';
+import type { ProvisioningParts } from '../install/cluster/rollout.ts';
+import { conflictOf } from '../runner/conflicts.ts';
+
+const AGAIN_AFTER_MS = 10_000;
+const ignore = () => undefined;
+
+export class FormerWatch {
+  readonly #parts: ProvisioningParts;
+  readonly #closed = new AbortController();
+  readonly #stops: readonly (() => void)[];
+  /** Both are keyed by node id. */
+  readonly #underWay = new Map<string, Promise<void>>();
+  readonly #notBeforeUnixMs = new Map<string, number>();
+
+  constructor(parts: ProvisioningParts) {
+    this.#parts = parts;
+    this.#stops = [
+      parts.hosts.onChange((hostId) => this.#look(hostId)),
+      parts.agents.listen({ onSample: ({ hostId }) => this.#look(hostId), onNodeEvents: ignore, onState: ignore }),
+    ];
+  }
+
+  /** Begins nothing more. A command that has just seen a former member waits this long for it to stand down. */
+  async close(patienceMs: number): Promise<void> {
+    for (const stop of this.#stops) stop();
+    const late = setTimeout(() => this.#closed.abort(), patienceMs);
+    await Promise.all(this.#underWay.values());
+    clearTimeout(late);
+  }
+
+  #look(hostId: string): void {
+    const { store, hosts, clock } = this.#parts;
+    if (!hosts.isReachable(hostId)) return;
+    for (const member of store.listMembersOnHost(hostId)) {
+      const { nodeId, clusterId } = member;
+      const cluster = store.getCluster(clusterId);
+      if (cluster === null || this.#underWay.has(nodeId) || clock() < (this.#notBeforeUnixMs.get(nodeId) ?? 0))
+        continue;
+      const outdated = { cluster, member, generation: this.#servedOf(cluster) };
+      if (!this.#mustStandDown(outdated)) continue;
+      const work = this.#standDown(outdated).finally(() => {
+        this.#underWay.delete(nodeId);
+        this.#notBeforeUnixMs.set(nodeId, clock() + AGAIN_AFTER_MS);
+      });
+      this.#underWay.set(nodeId, work);
+    }
+  }
+
+  /** The console that began the generation may have been killed before it saw that. */
+  #noteServed(cluster: StoredCluster, generation: number): void {
+    const { operations, seeds, log } = this.#parts;
+    if (!isUnproven(cluster) || generation !== generationOf(cluster) || conflictOf(operations, { cluster })) return;
+    seeds
+      .planted(cluster.clusterId, { isEverywhere: false })
+      .catch((err: unknown) => log.warn({ err }, 'it was not noted that the generation has served'));
+  }
+
+  #servedOf(cluster: StoredCluster): number {
+    const { store, nodes } = this.#parts;
+    const samples = store
+      .listMembers(cluster.clusterId)
+      .flatMap(({ nodeId }) => nodes.observations.node(nodeId)?.sample ?? []);
+    const generation = newestServed(cluster, samples);
+    this.#noteServed(cluster, generation);
+    return generation;
+  }
+
+  #mustStandDown(outdated: Outdated): boolean {
+    const { nodes, operations } = this.#parts;
+    const { cluster, member } = outdated;
+    if (!isOutdated(outdated, nodes.observations.node(member.nodeId)?.sample ?? null)) return false;
+    // An operation may be giving this node its new data, or removing it.
+    const conflictsWith = ({ nodeId }: Operation) => member.former === undefined || nodeId === member.nodeId;
+    return conflictOf(operations, { cluster, conflictsWith }) === null;
+  }
+
+  async #standDown(outdated: Outdated): Promise<void> {
+    const { store, log } = this.#parts;
+    const { clusterId, hostId, nodeId, name: subject, former } = outdated.member;
+    const { name } = outdated.cluster;
+    const about = { clusterId, hostId, nodeId, subject };
+    try {
+      const done = await standDown(this.#parts, outdated, { signal: this.#closed.signal });
+      const text = `was stopped for good: ${name} is in generation ${outdated.generation} without it. Its data is kept`;
+      if (done === 'stopped') store.appendEvent({ ...about, level: 'warn', text });
+      if (done === 'rival' && !former?.isRival) store.appendEvent({ ...about, level: 'bad', text: sayRival(name) });
+    } catch (error) {
+      // The status tells of it for as long as it lasts.
+      log.info({ node: subject, failure: failureOf(error).message }, 'a former member has not stood down yet');
+    }
+  }
+}

@@ -1,0 +1,76 @@
+/** A recovery is accepted for a majority that is lost. It may come back at any moment, so each step asks again. */
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { loginFor } from '../../hosts/port/host-port.ts';
+import { answer } from '../../hosts/port/probes.ts';
+import { isServing } from '../../monitoring/status/cluster-status.ts';
+import { isUnproven, unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { type Advice, advice, asNextStep } from '../../state/failures/pure/advice.ts';
+import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
+import type { ClusterWork } from '../install/cluster/rollout.ts';
+import type { ClusterContext } from '../install/host/context.ts';
+import { askPorts } from './ask-ports.ts';
+
+/** A host that takes longer is still seen at its client port. */
+const ANSWERS_WITHIN_MS = 3000;
+
+/** `lost`: the nodes whose hosts did not answer when the recovery was accepted. Throws FailureError `consentOutdated`. */
+export async function refuseReturned(
+  { parts, cluster: { clusterId }, run }: ClusterWork,
+  lost: readonly StoredMember[],
+): Promise<void> {
+  const cluster = parts.store.cluster(clusterId);
+  const stage = unfinishedReseed(cluster)?.stage;
+  const isBegun = cluster.lifecycle === 'provisioning' && stage !== 'stopping';
+  const { members } = parts.nodes.status(clusterId);
+  if (isBegun && (!isUnproven(cluster) || members.some(({ sample }) => sample?.hasServed))) return;
+  const signs = await signsOfLife(parts, cluster, { lost, signal: run.signal });
+  const isRunning = cluster.lifecycle !== 'provisioning';
+  if (isRunning && isServing(parts.nodes.status(clusterId)) === true) signs.push(`${cluster.name} has a quorum again`);
+  if (signs.length === 0) return;
+  throw new FailureError({
+    kind: 'consentOutdated',
+    message: `The recovery was accepted without ${listed(lost.map(({ name }) => name)) || 'a quorum'}, but ${listed(signs)}. ${isBegun ? 'The recovered data has taken no write.' : 'No data was touched.'}`,
+    ...asNextStep(isBegun ? abandonRecovery(cluster.name) : lookAgain(cluster.name)),
+  });
+}
+
+/** `change`: what is different from the preview, as a clause. */
+export function outdated(cluster: string, change: string): FailureError {
+  const message = `The recovery of ${cluster} is not the one that was accepted: ${change}. No data was touched.`;
+  return new FailureError({ kind: 'consentOutdated', message, ...asNextStep(lookAgain(cluster)) });
+}
+
+export const abandonRecovery = (cluster: string): Advice =>
+  advice('Abandon the recovery, which keeps all writes. If there is no quorum then, recover again.', {
+    kind: 'abandonChange',
+    cluster,
+  });
+
+export const lookAgain = (cluster: string): Advice =>
+  advice(
+    'See whether the cluster serves again. If not, look at the account of the loss again.',
+    { kind: 'showStatus', cluster },
+    { kind: 'recoverCluster', cluster },
+  );
+
+async function signsOfLife(
+  parts: ClusterContext,
+  cluster: StoredCluster,
+  { lost, signal }: { lost: readonly StoredMember[]; signal: AbortSignal },
+): Promise<string[]> {
+  const { hosts, keysOf } = parts;
+  const within = AbortSignal.any([signal, AbortSignal.timeout(ANSWERS_WITHIN_MS)]);
+  const ask = (member: StoredMember) =>
+    parts.port.read(answer, null, { login: loginFor(cluster, member), signal: within });
+  const [connections, { serving }] = await Promise.all([
+    Promise.allSettled(lost.map(ask)),
+    askPorts(lost, await keysOf(cluster.clusterId).consoleTls()),
+  ]);
+  signal.throwIfAborted();
+  const back = lost.filter((_, at) => connections[at]?.status === 'fulfilled');
+  return [
+    ...back.map(({ hostId }) => `${hosts.get(hostId).name} answers again`),
+    ...serving.map((node) => `${node} serves clients`),
+  ];
+}

@@ -1,0 +1,21 @@
+import { implement } from '@orpc/server';
+import { recoveryCalls } from '../../../contract/recovery.ts';
+import type { ProvisioningParts } from '../install/cluster/rollout.ts';
+import { planChange } from '../runner/admission.ts';
+import { refuseConflict } from '../runner/conflicts.ts';
+import { beginSlowChange } from '../runner/slow-change.ts';
+import { previewOf, recovery } from './recovery.ts';
+
+const os = implement(recoveryCalls);
+
+export function recoveryHandlers(parts: ProvisioningParts) {
+  return os.router({
+    preview: os.preview.handler(async ({ input, signal }) => {
+      refuseConflict(parts.operations, { cluster: parts.store.cluster(input.clusterId) });
+      return previewOf((await planChange(parts, recovery, { order: { ...input, signal } })).facts);
+    }),
+    run: os.run.handler(({ input: { clusterId, without, confirmName, why, ...agreed } }) =>
+      beginSlowChange(parts, recovery, { order: { clusterId, without, agreed }, confirmName, why }),
+    ),
+  });
+}

@@ -1,0 +1,267 @@
+/**
+ * The steps of a recovery. Until its generation begins, no data is touched, and running it again begins anew. After
+ * that, running it again does what is left.
+ */
+import { rm } from 'node:fs/promises';
+import type { Salvaged } from '../../../../cluster-node/contract/salvage.ts';
+import { formatBytes, listed } from '../../../../cluster-node/contract/wording.ts';
+import { USUAL_REVISION_BUMP } from '../../../contract/backup.ts';
+import { sayRival } from '../../monitoring/status/generations.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import { counted } from '../../state/failures/pure/wording.ts';
+import type { StepReport, StepResult } from '../../state/operations/operations.ts';
+import { generationOf, type StoredMember } from '../../state/store/records.ts';
+import { takeBackup } from '../backup/take-backup.ts';
+import { writeSalvaged } from '../data-folders/salvage.ts';
+import { sayHostsLeftOut } from '../generations/left-out.ts';
+import {
+  continueGeneration,
+  generationSteps,
+  markAs,
+  type NextGeneration,
+  nextSeedPath,
+  startGeneration,
+} from '../generations/phases.ts';
+import { raisedAbove } from '../generations/revision.ts';
+import { standDown } from '../generations/stand-down.ts';
+import { withVersions } from '../install/cluster/planning.ts';
+import {
+  type ClusterStep,
+  type ClusterWork,
+  openRollout,
+  type ProvisioningParts,
+  type Rollout,
+  rolloutOf,
+  WHOLE,
+} from '../install/cluster/rollout.ts';
+import { stepName } from '../install/host/host-apply.ts';
+import { LEASES_END } from '../install/plan/lease-words.ts';
+import type { Plan } from '../runner/change.ts';
+import { accountOf, inShort } from './account.ts';
+import { changedSince, consentOf } from './consent.ts';
+import type { RecoveryFacts } from './facts.ts';
+import type { FoundNode } from './find-disks.ts';
+import { sayKeptAccess } from './kept-access.ts';
+import { outdated } from './majority-lost.ts';
+import { findRemains, type Remains, rescuePath } from './remains.ts';
+
+const READ_AGAIN = { ...WHOLE, step: 'Read the disks again' };
+const BUILD = { ...WHOLE, step: 'Build the snapshot' };
+
+type Steps = Pick<Plan<ProvisioningParts>, 'steps' | 'outcome'>;
+
+/** Lets the hosts be checked and get their programs before there is a seed. It is never stored. */
+const NO_SEED = { slot: 0, sha256: '0'.repeat(64), bytes: 0, revisionBump: 0, isPlanted: true };
+
+/** `facts`: as found while the nodes still ran. */
+export function beginningSteps(
+  facts: RecoveryFacts,
+  { survivors, acceptLoss }: { survivors: readonly FoundNode[]; acceptLoss: boolean },
+): Steps {
+  const { cluster, toRescue } = facts;
+  const names = namesOf(survivors);
+  const nodeIds = survivors.map(({ member }) => member.nodeId);
+  let next: NextGeneration = { nodeIds, seed: NO_SEED, revision: 0 };
+  let isAllSaved = true;
+  let remains: Remains = facts;
+  let kept = '';
+  const { aim, check, upload, fence, begin } = generationSteps({
+    command: { kind: 'recover', without: [...facts.without] },
+    hosts: survivors.map(({ member, host }) => ({ hostId: member.hostId, name: host })),
+    place: cluster.place,
+    needs: 'all',
+    next: () => next,
+    leftOut: facts.nodes.filter((node) => !survivors.includes(node) && mayRun(node)).map(({ member }) => member),
+  });
+  const rescue = (member: StoredMember): ClusterStep => ({
+    title: 'Save what only a running node has',
+    risk: 'none',
+    says: `Save the state of ${member.name}, whose memory has more than the disks.`,
+    run: async (work) => (isAllSaved = await rescueMemory(work, member, acceptLoss)),
+  });
+  const steps: ClusterStep[] = [
+    workOn(survivors),
+    aim,
+    check,
+    upload,
+    ...(toRescue === null ? [] : [rescue(toRescue)]),
+    { ...fence, says: `Stop ${names}, read the disks again, and build one snapshot from them on this computer.` },
+    {
+      title: 'Read the disks again',
+      rows: [READ_AGAIN],
+      risk: 'none',
+      run: async (work) => (remains = await readAgain(work, facts, isAllSaved)),
+    },
+    {
+      title: 'Make the seed from the disks',
+      rows: [BUILD],
+      risk: 'none',
+      async run(work) {
+        const salvaged = await buildSeed(work, remains);
+        next = { nodeIds, isComplete: remains.plan.isComplete, ...seedOf(salvaged, facts) };
+        kept = ` It has ${counted(salvaged.keys, 'key')} as of revision ${salvaged.revision}, and goes on from revision ${next.revision}.`;
+      },
+    },
+    begin,
+    ...startGeneration({
+      setAside: 'Set the present data aside on the hosts. Nothing is deleted.',
+      start: `Start ${names} as the whole cluster, with the same endpoints and certificates.`,
+      serve: `The revision rises by ${USUAL_REVISION_BUMP.toLocaleString('en-US')}, so that watchers read again. ${facts.plan.isComplete ? 'Leases begin their time again.' : LEASES_END}`,
+    }),
+    ...lastSteps(generationOf(cluster)),
+  ];
+  return { steps, outcome: (work) => outcomeOf(rolloutOf(work), kept) };
+}
+
+export function continuingSteps({ cluster, nodes }: RecoveryFacts, survivors: readonly FoundNode[]): Steps {
+  const members = nodes.filter(({ member }) => !member.isLeaving);
+  const says = `Set the old data aside and start ${namesOf(survivors)} with the recovered data, where that is not done yet.`;
+  return {
+    steps: [workOn(members), ...continueGeneration(says), ...lastSteps(generationOf(cluster) - 1)],
+    outcome: (work) => outcomeOf(rolloutOf(work), ''),
+  };
+}
+
+function namesOf(nodes: readonly FoundNode[]): string {
+  return listed(nodes.map(({ member }) => member.name));
+}
+
+/** Its host answers, and its node may still run in this cluster. */
+function mayRun({ member: { former }, trouble }: FoundNode): boolean {
+  return trouble?.kind !== 'away' && !former?.hasStoodDown && !former?.isRival;
+}
+
+function workOn(survivors: readonly FoundNode[]): ClusterStep {
+  const members = survivors.map(({ member }) => member);
+  return {
+    title: 'Plan for the nodes that go on',
+    risk: 'none',
+    run: (work) => openRollout(work, { cluster: withVersions(work.parts, work.cluster), members }),
+  };
+}
+
+/** `replaced`: the number of the generation that was recovered from. */
+function lastSteps(replaced: number): ClusterStep[] {
+  return [
+    { title: 'Stop the former members whose hosts answer', risk: 'changesHost', run: stopFormer },
+    markAs('provisioned'),
+    {
+      title: "Delete the copy of a node's memory",
+      risk: 'none',
+      run: ({ parts, cluster }) => rm(rescuePath(parts, cluster, replaced), { force: true }),
+    },
+  ];
+}
+
+/** Returns false if it failed and the loss is accepted. */
+async function rescueMemory({ parts, cluster, run }: ClusterWork, toRescue: StoredMember, acceptLoss: boolean) {
+  const save = async (report: StepReport) => {
+    const ways = await parts.ways.asConsole(cluster, [toRescue]);
+    const request = { cluster, ways, path: rescuePath(parts, cluster), nowUnixMs: parts.clock() };
+    return takeBackup({ ...request, force: true, isKnownOnly: true }, { signal: run.signal, report });
+  };
+  const { state } = await run.step(stepName(parts.hosts.get(toRescue.hostId), 'Save the state in memory'), (report) =>
+    save(report).then(
+      ({ slot }): StepResult => ({ state: 'succeeded', detail: `up to slot ${slot}` }),
+      (cause: unknown): StepResult => {
+        run.signal.throwIfAborted();
+        const { message } = failureOf(cause);
+        if (acceptLoss) return { state: 'skipped', detail: message };
+        throw new FailureError(
+          {
+            kind: 'lossNotAccepted',
+            message: `${toRescue.name} has writes in its memory that no disk has, and they could not be saved, so it was not stopped. ${message}`,
+            nextStep: `Mend that, or copy the keys from ${toRescue.name} with serializable reads. Or accept the loss, and go on with the disks alone.`,
+          },
+          { cause },
+        );
+      },
+    ),
+  );
+  return state === 'succeeded';
+}
+
+/** The stopped nodes accept nothing more, so this reading is final. */
+async function readAgain(
+  { parts, run, log }: ClusterWork,
+  before: RecoveryFacts,
+  isAllSaved: boolean,
+): Promise<Remains> {
+  const { without } = before;
+  const read = new Set(before.nodes.filter(({ trouble }) => trouble === null).map(({ member }) => member.nodeId));
+  const look = { signal: run.signal, log, isStopped: true, asks: ({ nodeId }: StoredMember) => read.has(nodeId) };
+  const { remains } = await run.step(READ_AGAIN, async () => {
+    const found = await findRemains(parts, before.cluster, { ...look, without });
+    // The stop has replaced the notes on the disks with its own.
+    const now = {
+      ...found,
+      nodes: found.nodes.map((node, at) => ({ ...node, supersededBy: before.nodes[at]?.supersededBy })),
+    };
+    const accepted = consentOf(before, false);
+    // Hosts that could not be read were not asked again.
+    const change = changedSince(accepted, { ...consentOf(now, false), away: accepted.away }, String);
+    if (isAllSaved && change !== null) throw outdated(before.cluster.name, change);
+    return { state: 'succeeded', detail: inShort(accountOf(now)), remains: now };
+  });
+  return remains;
+}
+
+async function buildSeed(work: ClusterWork, { plan }: Remains): Promise<Salvaged> {
+  const { parts, run, log } = work;
+  const { salvaged } = await run.step(BUILD, async (report) => {
+    const made = await writeSalvaged(parts, { plan, to: nextSeedPath(work) }, { signal: run.signal, log, report });
+    return { state: 'succeeded', detail: `up to slot ${made.slot}, ${formatBytes(made.bytes)}`, salvaged: made };
+  });
+  return salvaged;
+}
+
+/** Goes above the highest revision that this console knows clients may have seen. The bump covers the others. */
+export function seedOf(
+  { slot, sha256, bytes, revision }: Pick<Salvaged, 'slot' | 'sha256' | 'bytes' | 'revision'>,
+  { cluster, status }: Remains,
+): Pick<NextGeneration, 'seed' | 'revision'> {
+  const seen = status.members.map(({ observation }) => observation?.sample?.revision ?? 0);
+  const highest = Math.max(cluster.beginnings?.at(-1)?.revision ?? 0, ...seen);
+  return raisedAbove(
+    { seed: { slot, sha256, bytes, isPlanted: false }, revision },
+    { highest, bump: USUAL_REVISION_BUMP },
+  );
+}
+
+/** Comes when the generation has served. After a failure, the survivors refuse the node and `FormerWatch` tries again. */
+async function stopFormer({ parts, run, log, cluster: { clusterId } }: ClusterWork): Promise<void> {
+  const cluster = parts.store.cluster(clusterId);
+  const reached = parts.store
+    .listLeaving(clusterId)
+    .filter(({ former, hostId }) => former && parts.hosts.isReachable(hostId));
+  const stop = (member: StoredMember) =>
+    run.step(stepName(parts.hosts.get(member.hostId), 'Stop former member'), () =>
+      standDown(parts, { cluster, member, generation: generationOf(cluster) }, { signal: run.signal, log }).then(
+        (done): StepResult =>
+          done === 'stopped'
+            ? { state: 'succeeded', detail: `${member.name} is stopped for good` }
+            : { state: 'skipped', detail: `${member.name} ${sayRival(cluster.name)}` },
+        (error: unknown): StepResult => ({ state: 'skipped', detail: failureOf(error).message }),
+      ),
+    );
+  await Promise.all(reached.map(stop));
+}
+
+function outcomeOf(rollout: Rollout, kept: string): string {
+  const {
+    parts: { store },
+    cluster: { name, clusterId },
+    hosts,
+    run,
+  } = rollout;
+  const isSmall = store.listMembers(clusterId).length < 3;
+  const unreached = store.listLeaving(clusterId).filter(({ former }) => former?.hasStoodDown === false);
+  const former =
+    unreached.length === 0
+      ? ''
+      : ` ${listed(unreached.map((member) => member.name))} could not be stopped: keep clients away from there until the status says "stopped for good".`;
+  if (isSmall) run.recommend([{ kind: 'addNode', cluster: name }]);
+  const margin = isSmall ? ' It tolerates no failure until you add nodes.' : '';
+  const nodes = listed(hosts.map(({ wish }) => wish.member.name));
+  return `${name} serves again on ${nodes}, ${sayKeptAccess(hosts.map(({ wish }) => wish))}${kept}${margin}${former}${sayHostsLeftOut(rollout)}`;
+}

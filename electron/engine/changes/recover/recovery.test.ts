@@ -1,0 +1,331 @@
+import { describe, expect, it } from 'vitest';
+import { firstConfiguration } from '../../../../cluster-node/contract/configuration.ts';
+import { generationIdOf } from '../../../../cluster-node/contract/generation.ts';
+import type { RecoveryOrder } from '../../../contract/recovery.ts';
+import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
+import { type Change, NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
+import { type StoredCluster } from '../../state/store/records.ts';
+import type { ClusterWork } from '../install/cluster/rollout.ts';
+import { planSalvage } from '../install/plan/salvage-plan.ts';
+import type { RecoveryFacts } from './facts.ts';
+import { factsOf, said } from './facts-under-test.ts';
+import type { FoundNode } from './find-disks.ts';
+import { previewOf, recovery } from './recovery.ts';
+import { seedOf } from './recovery-steps.ts';
+
+describe('the preview of a recovery', () => {
+  it('warns of a second cluster only if the hosts that do not answer are a quorum', () => {
+    const warnings = (facts: RecoveryFacts) => previewOf(facts).warnings.join(' ');
+    expect(warnings(factsOf([{}, null, null]))).toMatch(/can form a quorum.*also stands down by itself/);
+    expect(warnings(factsOf([{}, {}, null]))).toMatch(/can answer serializable reads/);
+    expect(warnings({ ...factsOf([{}, null, null]), releaseVersion: 'later' })).toMatch(
+      /does not stand down by itself/,
+    );
+  });
+
+  it('says that leases end, unless no write is lost', () => {
+    expect(previewOf(factsOf([{}, null, null])).runs.join()).toContain('No lease from before can be renewed');
+    expect(previewOf(factsOf([{}, {}, null])).runs.join()).toContain('Leases begin their time again');
+  });
+
+  it('reads the disk of a node that is left out', () => {
+    const { nodes, account } = previewOf({
+      ...factsOf([{}, { chosenUpTo: 200, chosen: [{ from: 1, upTo: 200 }] }, null]),
+      without: [nodeIdOf(2)],
+    });
+    expect([nodes.map(({ survives }) => survives), account?.chosenUpTo]).toEqual([[true, false, false], 200]);
+  });
+
+  it('refuses while a node serves clients, after another console, and without a survivor', () => {
+    const facts = factsOf([{}, null, null]);
+    const refusal = (more: Partial<RecoveryFacts>) => previewOf({ ...facts, ...more }).refusals.join();
+    expect(refusal({})).toBe('');
+    expect(refusal({ serving: ['node-2'] })).toMatch(/not lost.*node-2 serves clients/);
+    expect(refusal({ isBehind: true })).toMatch(/^Another console/);
+    expect(refusal({ without: [nodeIdOf(1)] })).toMatch(/^No node of orders can go on/);
+  });
+
+  it('refuses if a survivor has expired certificates, or a lost node runs and cannot be asked', () => {
+    const facts = factsOf([{}, null, null]);
+    const refusal = (more: Partial<RecoveryFacts>) => previewOf({ ...facts, ...more }).refusals.join();
+    expect(refusal({ expired: [nodeIdOf(1)] })).toMatch(/have expired.*Renew them first/);
+    expect(refusal({ unasked: ['node-1', 'node-2'] })).toMatch(/may not be lost: the client port on db2 is open/);
+    expect(refusal({ expired: [nodeIdOf(2)], unasked: ['node-1'] })).toBe('');
+  });
+
+  it('does not demand a renewal that would reach no member', () => {
+    const facts = factsOf([{}, null, null]);
+    const nodes = facts.nodes.map((node, at) => ({ ...node, member: { ...node.member, isLeaving: at === 0 } }));
+    const { refusals, warnings } = previewOf({ ...facts, nodes, expired: [nodeIdOf(1)] });
+    expect([refusals, warnings.at(-1)]).toEqual([[], expect.stringContaining('Renew them afterwards')]);
+  });
+
+  it('asks for more than the name if a generation has served and only its seed is left', () => {
+    const facts = factsOf([{}, null, null]);
+    const disks = facts.disks.map((disk) => ({ ...disk, source: { seed: '', revisionBump: 0 } }));
+    const seed = { slot: 100, sha256: '', bytes: 1, revisionBump: 0, isPlanted: false };
+    const beginning = {
+      generation: 2,
+      kind: 'restore',
+      beganAtUnixMs: 0,
+      seed,
+      revision: 1,
+      membersBefore: 3,
+    } as const;
+    const losesAll = (hasServed: boolean, more: RecoveryFacts['disks'] = []) =>
+      previewOf({
+        ...facts,
+        disks: [...disks, ...more],
+        cluster: { ...facts.cluster, beginnings: [{ ...beginning, hasServed }] },
+      }).losesAll;
+    expect([losesAll(false), losesAll(true), losesAll(true, facts.disks)]).toEqual([false, true, false]);
+  });
+
+  it('names the loss if another console has fenced the disks for a later generation', () => {
+    const facts = factsOf([{}, {}, null]);
+    const fencedFor = (supersededBy: string) =>
+      previewOf({ ...facts, nodes: facts.nodes.map((node) => ({ ...node, supersededBy })) });
+    const later = fencedFor(
+      generationIdOf({ ...facts.cluster, generation: { number: 2, startedAtUnixMs: 5, nextMemberSlot: 4 } }),
+    );
+    expect(later).toMatchObject({ refusals: [], losesAll: true, account: { isComplete: false } });
+    expect(later.warnings[0]).toMatch(/^Another console has begun/);
+    expect(fencedFor(generationIdOf(facts.cluster))).toMatchObject({ losesAll: false, account: { isComplete: true } });
+  });
+
+  it('asks for more than the name if nothing is left', () => {
+    expect(previewOf(factsOf([{}, null, null])).losesAll).toBe(false);
+    expect(previewOf(factsOf([{ chosen: [] }, null, null])).losesAll).toBe(true);
+  });
+});
+
+describe('the verdict on a recovery', () => {
+  const [alone, two, all] = [factsOf([{}, null, null]), factsOf([{}, {}, null]), factsOf([{}, {}, {}])];
+  const withCluster = (more: Partial<StoredCluster>) => ({ ...alone, cluster: { ...alone.cluster, ...more } });
+  const withFirst = (facts: RecoveryFacts, more: Partial<FoundNode>, member: Partial<FoundNode['member']> = {}) => ({
+    ...facts,
+    nodes: facts.nodes.map((node, at) =>
+      at === 0 ? { ...node, ...more, member: { ...node.member, ...member } } : node,
+    ),
+  });
+  const seenAs = (change: Record<number, Change>) => ({
+    ...alone,
+    status: clusterStatusOf(observedExample({ voters: 3, change })),
+  });
+  const generation = { number: 2, startedAtUnixMs: NOW, nextMemberSlot: 4 };
+  const restoring = { command: { kind: 'restore' }, generation, fenced: [] } as unknown as StoredCluster['order'];
+  const unreadable = withFirst(two, { trouble: { kind: 'unreadable', text: 'EIO' } });
+  const silent = { never: true };
+
+  it.each<[RegExp, RecoveryFacts]>([
+    [/has a quorum, so there is nothing to recover\.$/, seenAs({})],
+    [/has a quorum.*Replace the nodes/, seenAs({ 3: silent })],
+    [/node-1 follows a leader/, seenAs({ 2: silent, 3: silent })],
+    [/node-1 serves clients/, { ...alone, serving: ['node-1'] }],
+    [/node-1 serves clients/, { ...withFirst(two, {}, { isLeaving: true }), serving: ['node-1'] }],
+    [/partly destroyed/, withCluster({ lifecycle: 'destroying' })],
+    [/A restore/, withCluster({ lifecycle: 'incomplete', order: restoring })],
+    [/have expired/, { ...two, expired: [nodeIdOf(2)] }],
+  ])('refuses: %s (%#)', (why, facts) => {
+    expect(previewOf(facts)).toMatchObject({ refusals: [expect.stringMatching(why)], warnings: [], account: null });
+  });
+
+  it('goes on with a former member that serves, if no member is left', () => {
+    expect(previewOf({ ...withFirst(alone, {}, { isLeaving: true }), serving: ['node-1'] }).refusals).toEqual([]);
+  });
+
+  it.each<[string, RecoveryFacts]>([
+    ['cannot be read: EIO', unreadable],
+    ['no data; its disk is read-only', withFirst(two, { isWritable: false, disks: [] })],
+    [
+      'no data; its data is half moved',
+      withFirst(two, { disks: [] }, { moving: { from: null, to: '/srv', isCopied: false } }),
+    ],
+    ['chosen up to slot 100, accepted up to 102', withFirst(two, {}, { isLeaving: true })],
+  ])('leaves out a node that is unfit or no member: %s', (found, facts) => {
+    expect(previewOf(facts).nodes).toMatchObject([
+      { survives: false, found },
+      { survives: true, disk: 'read' },
+      { survives: false, found: 'its host does not answer' },
+    ]);
+  });
+
+  it.each<[string, RecoveryFacts]>([
+    ['would begin empty', factsOf([{ chosen: [] }, null, null])],
+    ['would begin with the data of generation 1', withCluster({ generation })],
+    ['If node-2 and node-3 took writes', { ...alone, isOvertaken: true }],
+    ['node-1 cannot be read', unreadable],
+    ['node-2 and node-3 will be former members', alone],
+    ['whether db3 is dead', unreadable],
+    ['node-1 will be a former member', { ...withFirst(all, {}, { isLeaving: true }), isBegun: true }],
+    ['also upgraded', { ...alone, releaseVersion: 'later' }],
+    ['tolerates no failure', two],
+  ])('warns: %s', (warning, facts) => {
+    expect(previewOf(facts).warnings.join()).toContain(warning);
+  });
+
+  it('says that a recovery may be needless only if a quorum of the disks is intact', () => {
+    expect(previewOf(all).warnings).toEqual([expect.stringContaining('no recovery is needed')]);
+    expect(previewOf(alone).warnings.join()).not.toContain('no recovery is needed');
+  });
+
+  it('counts it as a total loss if an interrupted recovery may have taken writes that nobody can read', () => {
+    expect([two, all].map((facts) => previewOf({ ...facts, isOvertaken: true }).losesAll)).toEqual([true, false]);
+  });
+
+  it('finishes an interrupted recovery only if all its nodes can go on', () => {
+    const previews = [{ ...all, isBegun: true }, { ...two, isBegun: true }, all].map(previewOf);
+    expect(previews.map(({ consent }) => consent?.continues)).toEqual([true, false, false]);
+    expect(previews[0]).toMatchObject({
+      title: 'Finish the recovery of orders',
+      losesAll: false,
+      account: null,
+      warnings: [],
+    });
+  });
+});
+
+describe('logs that differ', () => {
+  it('names the disk that is not used, and does not say that nothing is lost', () => {
+    const facts = factsOf([{ differsAt: 40 }, {}, null]);
+    const { nodes, warnings, account, consent } = previewOf(facts);
+    expect(nodes[0]?.found).toMatch(/not used: its log differs from the majority's$/);
+    expect(warnings[0]).toMatch(/^The disk of node-1 is not used/);
+    expect(account).toMatchObject({ isComplete: false, knownUntilUnixMs: null });
+    expect(said(facts)?.at(-1)).toMatch(/only one side is kept/);
+    expect(consent?.unused).toEqual([1]);
+  });
+
+  it('refuses while no side is chosen, and goes on as the refusal says', () => {
+    const facts = factsOf([{ differsFrom: [2] }, { differsFrom: [1] }, null]);
+    expect(previewOf(facts).refusals).toEqual([expect.stringMatching(/^The logs of node-1 and node-2 .*--without/)]);
+    const plan = planSalvage(facts.disks, firstConfiguration(facts.status.members), { without: [1] });
+    const { refusals, nodes } = previewOf({ ...facts, plan, without: [nodeIdOf(1)] });
+    expect([refusals, nodes[0]?.found]).toEqual([[], expect.stringContaining('not used')]);
+  });
+});
+
+describe('the plan of a recovery', () => {
+  const alone = factsOf([{}, null, null]);
+  const planOf = (facts: RecoveryFacts, agreed: Partial<RecoveryOrder> = {}) =>
+    recovery.plan(
+      {
+        clusterId: facts.cluster.clusterId,
+        without: [],
+        agreed: { survivors: [nodeIdOf(1)], acceptLoss: false, ...agreed },
+      },
+      facts,
+    );
+  const obstacleOf = (...given: Parameters<typeof planOf>) => planOf(...given).obstacle?.failure.kind ?? null;
+  const riskyIn = (facts: RecoveryFacts) =>
+    planOf(facts).steps.flatMap(({ risk, title }) => (risk === 'stopsVoter' || risk === 'touchesData' ? title : []));
+
+  it('asks for the name, locks the survivors, and ends the stored order', () => {
+    expect(planOf(alone)).toMatchObject({
+      obstacle: null,
+      confirms: { name: 'orders' },
+      lock: { nodeIds: [nodeIdOf(1)] },
+      unfinished: 'ends',
+    });
+  });
+
+  it('gives up all data only if that loss is accepted', () => {
+    const empty = factsOf([{ chosen: [] }, null, null]);
+    expect([obstacleOf(empty), obstacleOf(empty, { acceptLoss: true })]).toEqual(['lossNotAccepted', null]);
+  });
+
+  it('goes on only with the survivors of the preview', () => {
+    const others = [[2], [1, 2]].map((slots) => obstacleOf(alone, { survivors: slots.map(nodeIdOf) }));
+    expect([...others, obstacleOf(factsOf([{}, {}, null]))]).toEqual(['stale', 'stale', 'stale']);
+    expect(obstacleOf(factsOf([{}, {}, null]), { survivors: [1, 3].map(nodeIdOf) })).toBe('stale');
+  });
+
+  it('stops if the loss is greater than in the preview, even with any loss accepted', () => {
+    const agreed = { consent: previewOf(alone).consent, acceptLoss: true };
+    const less = factsOf([{ chosen: [{ from: 1, upTo: 50 }] }, null, null]);
+    expect([obstacleOf(alone, agreed), obstacleOf(less, agreed)]).toEqual([null, 'consentOutdated']);
+  });
+
+  it('stops if a lost host answers again, even if its node is left out', () => {
+    const back = { ...factsOf([{}, {}, null]), without: [nodeIdOf(2)] };
+    const { obstacle } = planOf(back, { consent: previewOf(alone).consent });
+    expect(obstacle?.failure.message).toContain('db2 answers again');
+  });
+
+  it('is admitted with the name and the lock of the survivors, before the disks are read', () => {
+    const parts = { store: { cluster: () => alone.cluster } } as unknown as ClusterWork['parts'];
+    const agreed = { survivors: [nodeIdOf(1)], acceptLoss: false };
+    expect(recovery.outline(parts, { clusterId: 'c-00000001', without: [], agreed })).toMatchObject({
+      confirms: { name: 'orders' },
+      lock: { nodeIds: agreed.survivors },
+      steps: [{ title: expect.stringContaining('CA key') }],
+    });
+  });
+
+  it('checks the consent before the stop, the decision, the move of the data, the start and the first write', () => {
+    const afterDecision = ['Install the files', expect.stringMatching(/^Start/), expect.stringMatching(/^Write a key/)];
+    expect(riskyIn(alone)).toEqual([
+      'Store the order, stop the nodes and fence their data',
+      'Store and record the next generation',
+      ...afterDecision,
+    ]);
+    expect(riskyIn({ ...alone, isBegun: true, nodes: alone.nodes.slice(0, 1) })).toEqual(afterDecision);
+  });
+
+  it('has lost its consent when the cluster has a quorum again', async () => {
+    const facts = factsOf([{}, {}, {}]);
+    const { checkConsent, steps } = planOf(facts);
+    const check = (status: RecoveryFacts['status']) => {
+      const keysOf = () => ({ consoleTls: () => Promise.resolve({}) });
+      const parts = { store: { cluster: () => facts.cluster }, nodes: { status: () => status }, keysOf };
+      const work = { parts, cluster: facts.cluster, run: { signal: new AbortController().signal } };
+      return Promise.all(steps.slice(0, 1).map((step) => checkConsent?.(work as unknown as ClusterWork, step)));
+    };
+    await expect(check(facts.status)).resolves.toEqual([undefined]);
+    await expect(check(clusterStatusOf(observedExample({ voters: 3 })))).rejects.toMatchObject({
+      failure: { kind: 'consentOutdated' },
+    });
+  });
+
+  it('asks the lost hosts again when it checks the consent', async () => {
+    const { cluster, status } = alone;
+    const asked: string[] = [];
+    const read = async (_script: unknown, _input: unknown, { login }: { login: { hostId: string } }) =>
+      asked.push(login.hostId);
+    // Without a certificate the check ends before it connects to a client port.
+    const keysOf = () => ({ consoleTls: () => Promise.reject(new Error('no certificate')) });
+    const parts = { store: { cluster: () => cluster }, nodes: { status: () => status }, port: { read }, keysOf };
+    const work = { parts, cluster, run: { signal: new AbortController().signal } } as unknown as ClusterWork;
+    const { checkConsent, steps } = planOf(alone);
+    await expect(checkConsent?.(work, steps[0]!)).rejects.toThrow('no certificate');
+    expect(asked).toEqual(['h-00000002', 'h-00000003']);
+  });
+
+  it('saves the memory of a node before it stops that node', () => {
+    const { runs, savesMemory } = previewOf({ ...alone, toRescue: alone.nodes[0]?.member ?? null });
+    expect([savesMemory, previewOf(alone).savesMemory]).toEqual([true, false]);
+    expect(runs.slice(0, 2)).toEqual([
+      expect.stringMatching(/^Save the state of node-1/),
+      expect.stringMatching(/^Stop node-1/),
+    ]);
+  });
+
+  it('goes on without that memory only if the loss is accepted', async () => {
+    const step: ClusterWork['run']['step'] = (_, action) => action({ progress: () => undefined });
+    const parts = { hosts: { get: () => ({}) }, ways: { asConsole: () => Promise.reject(new Error('no answer')) } };
+    const work = { parts, run: { step, signal: new AbortController().signal } } as unknown as ClusterWork;
+    const save = async (acceptLoss: boolean) => {
+      const { steps } = planOf({ ...alone, toRescue: alone.nodes[0]?.member ?? null }, { acceptLoss });
+      return steps.find(({ title }) => title.startsWith('Save'))?.run(work);
+    };
+    await expect(save(false)).rejects.toMatchObject({ failure: { kind: 'lossNotAccepted' } });
+    await expect(save(true)).resolves.toBe(false);
+  });
+
+  it('goes on above the revision that a lost node was last seen at', () => {
+    const facts = factsOf([{}, null, null], { ageMs: 60_000, sample: { revision: 900 } });
+    const made = (revision: number) => seedOf({ slot: 100, sha256: '', bytes: 1, revision }, facts);
+    expect(made(70)).toMatchObject({ revision: 1_000_000_900, seed: { revisionBump: 1_000_000_830 } });
+    expect(made(2000).revision).toBe(1_000_002_000);
+  });
+});

@@ -1,0 +1,149 @@
+/** Recovers a cluster from a lost majority, with the nodes and disks that are left. */
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import type { RecoveryOrder, RecoveryPreview, RecoveryWish } from '../../../contract/recovery.ts';
+import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import { asNextStep } from '../../state/failures/pure/advice.ts';
+import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
+import { abandonWithin, keepsOrder } from '../generations/stored-order.ts';
+import type { ClusterStep, ClusterWork, ProvisioningParts } from '../install/cluster/rollout.ts';
+import { previewOfPlan, refusedBy } from '../runner/admission.ts';
+import type { SlowChange } from '../runner/slow-change.ts';
+import { accountOf } from './account.ts';
+import { changedSince, consentOf } from './consent.ts';
+import { findFacts, type RecoveryFacts } from './facts.ts';
+import { lookAgain, outdated, refuseReturned } from './majority-lost.ts';
+import { beginningSteps, continuingSteps } from './recovery-steps.ts';
+import { sayOvertaken } from './unfinished.ts';
+import { type Verdict, verdictOf } from './verdict.ts';
+
+type Agreed = Pick<RecoveryOrder, 'survivors' | 'acceptLoss' | 'consent'>;
+
+interface Order extends RecoveryWish {
+  /** Missing: a preview. */
+  readonly agreed?: Agreed;
+  /** Ends the reading for a preview. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export const recovery: SlowChange<Order, RecoveryFacts, ProvisioningParts> = {
+  name: 'recover',
+  outline: ({ store }, { clusterId, agreed }) => ({
+    ...headOf(store.cluster(clusterId), agreed?.survivors ?? []),
+    steps: [refuseWithoutKey],
+  }),
+  row: {
+    step: 'Read the disks',
+    detail({ nodes }) {
+      const read = nodes.filter(({ disks }) => disks.length > 0).map(({ member }) => member.name);
+      return read.length === 0 ? 'none has data' : `of ${listed(read)}`;
+    },
+  },
+  observe(parts, { clusterId, without, agreed, signal = new AbortController().signal }, work) {
+    // The preview has waited for the other hosts. One that has come back since is connected by now.
+    const asks = ({ nodeId, hostId }: StoredMember) =>
+      agreed === undefined || agreed.survivors.includes(nodeId) || parts.hosts.isReachable(hostId);
+    const look = { signal: work?.run.signal ?? signal, log: work?.log, asks, without };
+    return findFacts(parts, parts.store.cluster(clusterId), look);
+  },
+  plan({ agreed }, facts) {
+    const verdict = verdictOf(facts);
+    const { continues, refusals, warnings } = verdict;
+    const survivors = facts.nodes.filter((_, at) => verdict.nodes[at]?.survives);
+    const lost = facts.nodes
+      .filter(({ trouble, member }) => trouble?.kind === 'away' && (member.isLeaving || !continues))
+      .map(({ member }) => member);
+    const acceptLoss = agreed?.acceptLoss === true;
+    return {
+      ...headOf(
+        facts.cluster,
+        survivors.map(({ member }) => member.nodeId),
+      ),
+      ...(continues && { title: `Finish the recovery of ${facts.cluster.name}` }),
+      refusals,
+      warnings,
+      obstacle: agreed ? whatIsNotAgreed(facts, verdict, agreed) : null,
+      ...(continues ? continuingSteps(facts, survivors) : beginningSteps(facts, { survivors, acceptLoss })),
+      checkConsent: (work) => refuseReturned(work, lost),
+      onFailure: async (work, error) => abandonIfReturned(work, await keepsOrder.onFailure(work, error)),
+    };
+  },
+};
+
+export function previewOf(facts: RecoveryFacts): RecoveryPreview {
+  const { continues, nodes, refusals, losesAll } = verdictOf(facts);
+  const wish = { clusterId: facts.cluster.clusterId, without: [...facts.without] };
+  return {
+    ...previewOfPlan(recovery.plan(wish, facts)),
+    nodes,
+    account: continues || refusals.length > 0 ? null : accountOf(facts),
+    losesAll,
+    savesMemory: !continues && facts.toRescue !== null,
+    consent: consentOf(facts, continues),
+  };
+}
+
+function headOf(cluster: StoredCluster, survivors: readonly string[]) {
+  const { name } = cluster;
+  return {
+    kind: 'clusterRecover',
+    title: `Recover ${name}`,
+    cluster,
+    confirms: { name, refusal: `Recovering ${name} may lose acknowledged writes; its name was not repeated.` },
+    lock: { nodeIds: survivors },
+    unfinished: keepsOrder.unfinished,
+  } as const;
+}
+
+const refuseWithoutKey: ClusterStep = {
+  title: 'Check that this console has the CA key',
+  risk: 'none',
+  async run({ parts, cluster: { clusterId, name: cluster } }) {
+    const keys = parts.keysOf(clusterId);
+    if ((await keys.authorityHere()).certificates.length > 0) return keys.refuseWithoutKey(cluster);
+    const text = `This console has no CA of ${cluster}. If its creation did not finish, there is nothing to recover: apply the plan. Otherwise import its keys.`;
+    throw refusedBy({
+      refusals: [text],
+      remedies: [{ kind: 'applyPlan', cluster }],
+    });
+  },
+};
+
+/** null: it is the recovery that the operator has accepted. */
+function whatIsNotAgreed(
+  facts: RecoveryFacts,
+  { nodes, continues, losesAll }: Verdict,
+  { survivors, acceptLoss, consent }: Agreed,
+): FailureError | null {
+  const cluster = facts.cluster.name;
+  const now = nodes.filter(({ survives }) => survives);
+  if (now.length !== new Set(survivors).size || now.some(({ nodeId }) => !survivors.includes(nodeId)))
+    return new FailureError({
+      kind: 'stale',
+      message: `The nodes that can go on are now ${listed(now.map(({ name }) => name))}, not those of the preview. Nothing was changed.`,
+      nextStep: 'Look at the account of the loss again.',
+      remedies: [{ kind: 'recoverCluster', cluster }],
+    });
+  const hostOf = (nodeId: string) => nodes.find((node) => node.nodeId === nodeId)?.host ?? nodeId;
+  const change = consent ? changedSince(consent, consentOf(facts, continues), hostOf) : null;
+  if (change !== null) return outdated(cluster, change);
+  if (losesAll && !acceptLoss)
+    return new FailureError({
+      kind: 'lossNotAccepted',
+      message: `${facts.isOvertaken ? sayOvertaken(facts) : `Nothing is left of the present data of ${cluster}.`} Nothing was changed.`,
+      nextStep: `Bring back a disk that has it, or accept the loss${facts.isOvertaken ? '' : ' and restore a backup afterwards'}.`,
+    });
+  return null;
+}
+
+/** If the majority returns, one write to the recovered nodes would supersede it. So they are not left running. */
+async function abandonIfReturned(work: ClusterWork, cause: unknown): Promise<unknown> {
+  const cluster = work.parts.store.cluster(work.cluster.clusterId);
+  const failure = failureOf(cause);
+  if (failure.kind !== 'consentOutdated' || !cluster.order || unfinishedReseed(cluster)?.stage !== 'begun')
+    return cause;
+  const outcome = await abandonWithin(work, cluster.order).catch(() => null);
+  if (outcome === null) return cause;
+  const message = `${failure.message} ${outcome}`;
+  return new FailureError({ ...failure, message, ...asNextStep(lookAgain(cluster.name)) }, { cause });
+}

@@ -1,0 +1,199 @@
+/** Everything that is left of a cluster, and the log that can be made of it. Changes nothing. */
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import {
+  generationIdOf,
+  hasServed,
+  parseGenerationId,
+  supersedes,
+} from '../../../../cluster-node/contract/generation.ts';
+import type { NodeSample } from '../../../../cluster-node/contract/sample.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import { isUnproven } from '../../monitoring/status/unfinished-order.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
+import { readBackup } from '../backup/backup-file.ts';
+import type { Reading } from '../data-folders/read-folder.ts';
+import { type Disk, planOf } from '../data-folders/salvage.ts';
+import type { ClusterContext } from '../install/host/context.ts';
+import type { Choice, SalvagePlan } from '../install/plan/salvage-plan.ts';
+import { follow } from '../runner/follow.ts';
+import { type FoundNode, findNode, notRead } from './find-disks.ts';
+
+export interface Remains {
+  readonly cluster: StoredCluster;
+  /** Members and former members. */
+  readonly nodes: readonly FoundNode[];
+  readonly status: ClusterStatus;
+  /** The newest generation of which anything is left, and its disks. */
+  readonly generation: number;
+  readonly disks: readonly Disk[];
+  readonly plan: SalvagePlan<Disk>;
+  /** A running node whose memory has more than the disks. The plan counts on a backup of it at `rescuePath`. */
+  readonly toRescue: StoredMember | null;
+  /** An interrupted recovery has taken no write as far as known, so the data of its former members is used. */
+  readonly isOvertaken?: boolean;
+  /** A disk is of a generation that this console does not know. */
+  readonly isBehind: boolean;
+}
+
+export interface Look extends Reading {
+  /** Whether to ask this member's host. One that does not answer takes seconds. */
+  readonly asks: (member: StoredMember) => boolean;
+  /** The nodes were just stopped, so their last samples say nothing about what they hold. */
+  readonly isStopped?: boolean;
+  /** Ids of the nodes that the operator has left out. */
+  readonly without?: readonly string[];
+}
+
+/** The state of a running node is saved here before it is stopped, if its disk lacks some of it. */
+export function rescuePath(
+  { seeds }: ClusterContext,
+  cluster: StoredCluster,
+  generation = generationOf(cluster),
+): string {
+  return join(dirname(seeds.pathOf(cluster.clusterId)), `rescued-${generation}.backup`);
+}
+
+export function candidatesOf({ store }: ClusterContext, { clusterId }: StoredCluster): StoredMember[] {
+  const former = store.listLeaving(clusterId).filter((member) => member.former !== undefined);
+  return [...store.listMembers(clusterId), ...former].toSorted((a, b) => a.memberSlot - b.memberSlot);
+}
+
+export async function findRemains(parts: ClusterContext, cluster: StoredCluster, look: Look): Promise<Remains> {
+  const search = (asks: Look['asks'], withSetAside: boolean) =>
+    Promise.all(
+      candidatesOf(parts, cluster).map(async (member) =>
+        asks(member)
+          ? findNode(parts, member, { ...look, cluster, withSetAside })
+          : notRead(parts, member, { kind: 'away', text: 'no answer' }),
+      ),
+    );
+  let nodes = await search(look.asks, false);
+  const answered = new Set(nodes.filter(({ trouble }) => trouble?.kind !== 'away').map(({ member }) => member.nodeId));
+  const status = await statusOf(parts, cluster, { nodeIds: answered, signal: look.signal });
+  const running = look.isStopped ? [] : status.members.flatMap(({ sample }) => sample ?? []);
+  const own = [...disksOf(nodes, generationIdOf(cluster)), ...(await seedOf(parts, cluster))];
+  const without = nodes.flatMap(({ member }) => (look.without?.includes(member.nodeId) ? member.memberSlot : []));
+  const choice = { without, seedSlot: parts.seeds.of(cluster)?.slot ?? 0 };
+  const present = await withMemory(parts, { cluster, running, disks: own, choice });
+  const isOvertaken = isGenerationUnused(cluster, nodes) && hasFormerGoneOn(cluster, nodes);
+  const hasData = !isOvertaken && (present.plan.upTo > 0 || generationOf(cluster) === 1);
+  if (!hasData) {
+    const again = await search(({ nodeId }) => answered.has(nodeId), true);
+    nodes = nodes.map((node, at) => (answered.has(node.member.nodeId) ? (again[at] ?? node) : node));
+  }
+  const ids = [...new Set(nodes.flatMap(({ disks }) => disks.flatMap(({ survey }) => survey.generationId ?? [])))];
+  const isBehind = ids.some((id) => supersedes(id, generationIdOf(cluster)));
+  const found = { cluster, nodes, status, isBehind, generation: generationOf(cluster), ...present };
+  const others = ids.filter((id) => !isOvertaken || id !== generationIdOf(cluster));
+  for (const id of hasData ? [] : others.toSorted((a, b) => (supersedes(a, b) ? -1 : 1))) {
+    const disks = disksOf(nodes, id);
+    const plan = { ...planOf(parts, cluster, disks, { without }), isComplete: false };
+    if (plan.upTo > 0) return { ...found, generation: parseGenerationId(id).number, disks, plan, isOvertaken };
+  }
+  return found;
+}
+
+/** When another console began a generation for which it has fenced these disks. null: none is known to have. */
+export function rivalSince({ cluster, nodes }: Pick<Remains, 'cluster' | 'nodes'>): number | null {
+  // This console's own order fences them too.
+  if (cluster.order !== undefined) return null;
+  const later = nodes
+    .flatMap((node) => node.supersededBy ?? [])
+    .filter((id) => supersedes(id, generationIdOf(cluster)));
+  return later.length === 0 ? null : Math.min(...later.map((id) => parseGenerationId(id).startedAtUnixMs));
+}
+
+/** True if the present generation is not known to have served, and no disk that was read has a write of it. */
+export function isGenerationUnused(cluster: StoredCluster, nodes: readonly FoundNode[]): boolean {
+  const seed = cluster.beginnings?.at(-1)?.seed;
+  const isUsed = ({ survey }: Disk) => hasServed(survey.chosenUpTo, seed) || survey.accepted.length > 0;
+  return isUnproven(cluster) && !disksOf(nodes, generationIdOf(cluster)).some(isUsed);
+}
+
+/** True if the members that an interrupted recovery left behind have more than its seed, or are a quorum and so have all. */
+function hasFormerGoneOn({ beginnings, generation }: StoredCluster, nodes: readonly FoundNode[]): boolean {
+  const { seed, membersBefore = 0 } = beginnings?.at(-1) ?? {};
+  const former = nodes
+    .filter(({ member }) => member.former?.hasStoodDown === false)
+    .flatMap(({ disks }) => disks.map(({ survey }) => survey))
+    .filter(
+      ({ generationId }) => generationId !== null && parseGenerationId(generationId).number + 1 === generation?.number,
+    );
+  return (
+    former.some(({ chosenUpTo }) => hasServed(chosenUpTo, seed)) ||
+    former.filter(({ isWhole }) => isWhole).length > membersBefore / 2
+  );
+}
+
+/** A log that names no generation may be of any, so it is used only while there was never another than the first. */
+function disksOf(nodes: readonly FoundNode[], generationId: string): Disk[] {
+  return nodes.flatMap(({ disks }) =>
+    disks.filter(({ survey, source }) => {
+      const isOnlyOne = 'on' in source && source.on.cluster.generation === undefined;
+      return survey.generationId === null ? isOnlyOne : survey.generationId === generationId;
+    }),
+  );
+}
+
+/** Until a node has started with it, the seed may be the only copy of what a lost disk gave to an interrupted recovery. */
+async function seedOf({ seeds }: ClusterContext, cluster: StoredCluster): Promise<Disk[]> {
+  const seed = await seeds.here(cluster);
+  return seed === null ? [] : [snapshotOnly({ seed: seed.path, revisionBump: seed.revisionBump }, seed.slot)];
+}
+
+async function statusOf(
+  { nodes }: ClusterContext,
+  { clusterId }: StoredCluster,
+  { nodeIds, signal }: { nodeIds: ReadonlySet<string>; signal: AbortSignal },
+): Promise<ClusterStatus> {
+  const isHeard = ({ members }: ClusterStatus) => members.every(({ nodeId, fresh }) => fresh || !nodeIds.has(nodeId));
+  await follow(nodes, { clusterId, timeoutMs: limitMs.reports, signal }, (now) => isHeard(now) || null);
+  return nodes.status(clusterId);
+}
+
+/** Adds what an interrupted recovery has saved from a node's memory, and what is still only in a node's memory. */
+async function withMemory(
+  parts: ClusterContext,
+  {
+    cluster,
+    running,
+    disks: all,
+    choice,
+  }: { cluster: StoredCluster; running: readonly NodeSample[]; disks: readonly Disk[]; choice: Choice },
+): Promise<Pick<Remains, 'disks' | 'plan' | 'toRescue'>> {
+  const { unused, isOneSide } = planOf(parts, cluster, all, choice);
+  const found = all.filter((disk) => !unused.some((one) => one.disk === disk));
+  const backup = rescuePath(parts, cluster);
+  // The memory of a node is of the same side as its disk.
+  const sided = found.flatMap((disk) => ('on' in disk.source ? [{ disk, member: disk.source.on.member }] : []));
+  const memoryOf = (slot: number, isOf: (member: StoredMember) => boolean): Disk[] => {
+    const own = sided.find(({ member }) => isOf(member))?.disk.survey;
+    if (isOneSide && own === undefined) return [];
+    const memory = snapshotOnly({ backup }, slot);
+    return [{ ...memory, survey: { ...memory.survey, differsAt: own?.differsAt } }];
+  };
+  const planWith = (memory: readonly Disk[]) => {
+    const disks = [...found, ...memory];
+    const plan = planOf(parts, cluster, disks, choice);
+    return { disks, plan: { ...plan, unused, isOneSide, isComplete: plan.isComplete && !isOneSide } };
+  };
+  const saved = existsSync(backup) ? await readBackup(backup) : null;
+  const savedFrom = saved !== null && 'nodeName' in saved ? saved.nodeName : null;
+  const { disks, plan } = planWith(saved === null ? [] : memoryOf(saved.slot, ({ name }) => name === savedFrom));
+  const intactUpTo = (plan.empty[0]?.from ?? plan.upTo + 1) - 1;
+  const furthest = running
+    .filter(({ appliedUpTo }) => appliedUpTo > intactUpTo)
+    .toSorted((a, b) => b.appliedUpTo - a.appliedUpTo)
+    .map(({ nodeId, appliedUpTo }) => ({ nodeId, memory: memoryOf(appliedUpTo, (one) => one.nodeId === nodeId) }))
+    .find(({ memory }) => memory.length > 0);
+  if (furthest === undefined) return { disks, plan, toRescue: null };
+  return { ...planWith(furthest.memory), toRescue: parts.store.getMember(furthest.nodeId) };
+}
+
+function snapshotOnly(source: Disk['source'], slot: number): Disk {
+  const nothing = { chosen: [], accepted: [], damaged: [], configurations: [], shown: [], caughtUp: [], troubles: [] };
+  const survey = { ...nothing, generationId: null, nodeId: null, chosenUpTo: slot, isWhole: false, nowUnixMs: 0 };
+  return { memberSlot: 0, source, survey: { ...survey, snapshot: { slot, file: '' } } };
+}

@@ -1,0 +1,123 @@
+import { describe, expect, it } from 'vitest';
+import { remediesOf, textOf } from '../../state/failures/pure/advice.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
+import type { FoundNode } from './find-disks.ts';
+import { laterWrites, orderRefusals, unreadMembers } from './unfinished.ts';
+
+const generation = { number: 2, startedAtUnixMs: 1, nextMemberSlot: 6 };
+const beginnings = [{ kind: 'recover', generation: 2, hasServed: false, beganAtUnixMs: 1, seed: { slot: 40 } }];
+const before = { nodes: [1, 2, 3, 4, 5].map((slot) => ({ nodeId: `n-${slot}`, isLeaving: false })) };
+const fenced = [{ nodeId: 'n-1' }, { nodeId: 'n-2' }];
+const order = { command: { kind: 'recover', without: [] }, generation, fenced, before };
+
+/** A recovery on the first two of five nodes has begun its generation. */
+const begun = { clusterId: 'c-1', name: 'orders', lifecycle: 'incomplete', generation, beginnings, order };
+
+interface Situation {
+  readonly cluster?: object;
+  /** Slots of the nodes whose hosts answer. */
+  readonly answer: readonly number[];
+  readonly emptied?: number;
+  readonly serving?: readonly string[];
+  readonly without?: readonly string[];
+  readonly hasStoodDown?: boolean;
+  readonly formerUpTo?: number;
+}
+
+function nodesIn({ answer, emptied, formerUpTo = 40, hasStoodDown = false }: Situation): FoundNode[] {
+  return [1, 2, 3, 4, 5].map((slot) => {
+    const former = slot > 2 ? { hasStoodDown } : undefined;
+    const isThere = answer.includes(slot);
+    const survey = { generationId: 'c-1', chosenUpTo: former ? formerUpTo : 40, accepted: [] };
+    return {
+      member: { nodeId: `n-${slot}`, name: `node-${slot}`, isLeaving: slot > 2, former },
+      trouble: isThere ? null : { kind: 'away' },
+      isWritable: isThere,
+      disks: isThere && slot !== emptied ? [{ survey, source: { backup: '' } }] : [],
+    } as unknown as FoundNode;
+  });
+}
+
+/** The ways on that the refusal names. null: it may run. */
+function waysOf(situation: Situation) {
+  const { cluster = begun, answer, serving = [], without = [] } = situation;
+  const nodes = nodesIn(situation);
+  const continues = [1, 2].every((slot) => answer.includes(slot) && !without.includes(`n-${slot}`));
+  const refusals = orderRefusals({ cluster: cluster as StoredCluster, nodes, serving, without }, continues);
+  return (
+    remediesOf(refusals).remedies?.map(({ kind, command }) => (command?.kind === 'recover' ? command.without : kind)) ??
+    null
+  );
+}
+
+describe('a recovery beside an interrupted one', () => {
+  it('finishes it while the others are still lost', () => {
+    expect(waysOf({ answer: [1, 2] })).toBeNull();
+  });
+
+  it('is refused with other arguments', () => {
+    expect(waysOf({ answer: [1, 2], without: ['n-2'] })).toEqual([[], 'abandonChange']);
+  });
+
+  it('is to be abandoned once a lost host answers, or its node serves', () => {
+    expect(waysOf({ answer: [1, 2, 3] })).toEqual(['abandonChange']);
+    expect(waysOf({ answer: [1, 2], serving: ['node-3'] })).toEqual(['abandonChange']);
+  });
+
+  it('goes on with the returned majority if one of its own nodes is lost', () => {
+    const back = { answer: [1, 3, 4, 5], serving: ['node-3'] };
+    expect(waysOf(back)).toEqual([['n-1', 'n-2']]);
+    expect(waysOf({ ...back, without: ['n-1', 'n-2'] })).toBeNull();
+  });
+
+  it('goes on with the returned majority if the host of one of its own nodes was emptied', () => {
+    const back = { answer: [1, 2, 3, 4, 5], emptied: 2 };
+    expect(waysOf(back)).toEqual(['abandonChange', ['n-1', 'n-2']]);
+    expect(waysOf({ ...back, without: ['n-1', 'n-2'] })).toBeNull();
+  });
+
+  it('goes on without a lost node of its own while no former member serves', () => {
+    expect(waysOf({ answer: [1, 3], serving: ['node-1'] })).toBeNull();
+  });
+
+  it('is refused while the first is being abandoned, also without one of its nodes', () => {
+    const cluster = { ...begun, order: { ...order, abandon: 'abandoning' } };
+    for (const answer of [[1, 2], [1], [3]]) expect(waysOf({ cluster, answer })).toEqual(['abandonChange']);
+  });
+
+  it.each([
+    ['was stopped by it', { order: { ...order, fenced: [...fenced, { nodeId: 'n-3' }] } }],
+    ['was no member before', { order: { ...order, before: { nodes: before.nodes.slice(0, 2) } } }],
+    ['is back only after the first write', { beginnings: [{ ...beginnings[0], hasServed: true }] }],
+  ])('finishes it beside a node that %s', (_, changed) => {
+    expect(waysOf({ cluster: { ...begun, ...changed }, answer: [1, 2, 3] })).toBeNull();
+  });
+
+  it('is not held up by a former member that has stood down', () => {
+    expect(waysOf({ answer: [1, 2, 3], hasStoodDown: true })).toBeNull();
+  });
+
+  it('of an earlier release is not finished over later writes of former members', () => {
+    const cluster = { ...begun, order: undefined };
+    expect(waysOf({ cluster, answer: [1, 2, 3] })).toBeNull();
+    expect(waysOf({ cluster, answer: [1, 2, 3], formerUpTo: 41 })).toEqual([['n-1', 'n-2']]);
+  });
+
+  it('names later writes that finishing gives up', () => {
+    const said = (formerUpTo: number) =>
+      laterWrites({
+        cluster: begun as unknown as StoredCluster,
+        nodes: nodesIn({ answer: [1, 2, 3], formerUpTo }),
+      }).map(textOf);
+    expect([said(40), said(41)]).toEqual([[], [expect.stringContaining('later writes at node-3')]]);
+  });
+
+  it('doubts only those of its nodes that cannot be read', () => {
+    expect(unreadMembers({ nodes: nodesIn({ answer: [1, 3] }) })).toEqual(['node-2']);
+  });
+
+  it('waits for data that an abandoned one can still put back', () => {
+    const cluster = { name: 'orders', lifecycle: 'provisioned', order: { ...order, abandon: 'abandoned' } };
+    expect([waysOf({ cluster, answer: [1] }), waysOf({ cluster, answer: [3] })]).toEqual([['abandonChange'], null]);
+  });
+});

@@ -1,0 +1,116 @@
+/** Judges a recovery beside an unfinished restore or recovery. Pure. */
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { isSameCommand } from '../../../contract/reseed-command.ts';
+import {
+  sayUnfinishedReseed,
+  unfinishedGeneration,
+  unfinishedReseed,
+  waitingForAbandon,
+} from '../../monitoring/status/unfinished-order.ts';
+import { type Advice, advice, joined } from '../../state/failures/pure/advice.ts';
+import type { PortAnswers } from './ask-ports.ts';
+import type { FoundNode } from './find-disks.ts';
+import { abandonRecovery } from './majority-lost.ts';
+import { isGenerationUnused, type Remains } from './remains.ts';
+
+type Facts = Pick<Remains, 'cluster' | 'nodes'> &
+  Pick<PortAnswers, 'serving'> & { readonly without: readonly string[] };
+
+/** `continues`: it would only finish an interrupted recovery. Empty: it may run. */
+export function orderRefusals(facts: Facts, continues: boolean): Advice[] {
+  const { cluster, nodes, without } = facts;
+  const { command, stage } = unfinishedReseed(cluster) ?? {};
+  const inTheWay = command ? unfinishedGeneration(cluster) : null;
+  if (command && inTheWay !== null) {
+    const isSame = isSameCommand(command, { kind: 'recover', without: [...without] }) && stage !== 'abandoning';
+    // Without one of its nodes, a begun generation cannot be abandoned, and perhaps not be finished either.
+    const hasLostNode = nodes.some((node) => !node.member.isLeaving && (isUnread(node) || !node.isWritable));
+    if (!isSame && !(stage === 'begun' && hasLostNode)) return [inTheWay];
+  }
+  const canBePutBack = ({ member, trouble, isWritable }: FoundNode) =>
+    waitingForAbandon(cluster).includes(member.nodeId) && trouble === null && isWritable;
+  if (nodes.some(canBePutBack)) return [sayUnfinishedReseed(cluster) ?? []].flat();
+  if (!isGenerationUnused(cluster, nodes)) return [];
+  if (continues) return returned(facts);
+  // It cannot be abandoned without its lost node, and its other nodes must not take the place of a cluster that serves.
+  const goesOn = ({ member, trouble, isWritable }: FoundNode) =>
+    !member.isLeaving && !trouble && isWritable && !without.includes(member.nodeId);
+  const back = nodes.filter(({ member }) => member.former && facts.serving.includes(member.name));
+  return back.length > 0 && nodes.some(goesOn) ? [joined([sayBack(back), withoutMembers(facts)])] : [];
+}
+
+/** Finishing the recovery would give up what former members have done since, or could still give. */
+function returned(facts: Facts): Advice[] {
+  const { cluster, nodes, serving } = facts;
+  const { name, order, beginnings } = cluster;
+  const seedSlot = beginnings?.at(-1)?.seed.slot ?? 0;
+  const back = nodes.filter(({ member, trouble, disks }) => {
+    if (member.former?.hasStoodDown !== false) return false;
+    if (serving.includes(member.name)) return true;
+    if (order === undefined) return disks.some(({ survey }) => survey.chosenUpTo > seedSlot);
+    const wasAway = !order.fenced.some(({ nodeId }) => nodeId === member.nodeId);
+    const wasMember = order.before.nodes.some(({ nodeId, isLeaving }) => nodeId === member.nodeId && !isLeaving);
+    return wasMember && wasAway && trouble?.kind !== 'away';
+  });
+  if (back.length === 0) return [];
+  if (order === undefined) return [joined([sayBack(back), withoutMembers(facts)])];
+  const unread = unreadMembers(facts);
+  const otherwise =
+    unread.length === 0
+      ? []
+      : [
+          `Abandoning may fail, because no data of ${listed(unread)} was found. Then there is one other way.`,
+          withoutMembers(facts),
+        ];
+  return [joined([sayBack(back), abandonRecovery(name), ...otherwise])];
+}
+
+function sayBack(back: readonly FoundNode[]): string {
+  const names = listed(back.map(({ member }) => member.name));
+  return `${names} ${back.length === 1 ? 'is' : 'are'} back, and may have writes that this recovery would lose.`;
+}
+
+function withoutMembers({ cluster, nodes }: Facts): Advice {
+  const members = nodes.filter(({ member }) => !member.isLeaving).map(({ member }) => member);
+  return advice(
+    `Recover again without ${listed(members.map(({ name }) => name))}: that goes on with the data of those that are back.`,
+    {
+      kind: 'continueChange',
+      cluster: cluster.name,
+      command: { kind: 'recover', without: members.map(({ nodeId }) => nodeId) },
+    },
+  );
+}
+
+/** What finishing gives up at nodes that were left out on purpose. Their disks may have had less when they were read. */
+export function laterWrites({ cluster, nodes }: Pick<Facts, 'cluster' | 'nodes'>): Advice[] {
+  if (!isGenerationUnused(cluster, nodes)) return [];
+  const seedSlot = cluster.beginnings?.at(-1)?.seed.slot ?? 0;
+  const further = nodes.filter(
+    ({ member, disks }) =>
+      member.former?.hasStoodDown === false && disks.some(({ survey }) => survey.chosenUpTo > seedSlot),
+  );
+  if (further.length === 0) return [];
+  const names = listed(further.map(({ member }) => member.name));
+  const text = `The recovered data ends at slot ${seedSlot}, and there are later writes at ${names}. Finishing gives them up.`;
+  return [joined([text, abandonRecovery(cluster.name)])];
+}
+
+/** Names of the present generation's nodes whose disks cannot show whether it has served. */
+export function unreadMembers({ nodes }: Pick<Facts, 'nodes'>): string[] {
+  return nodes.filter((node) => !node.member.isLeaving && isUnread(node)).map(({ member }) => member.name);
+}
+
+/** An emptied host answers, and shows as little as one that is away. */
+function isUnread({ trouble, disks }: FoundNode): boolean {
+  return trouble !== null || disks.length === 0;
+}
+
+export function sayOvertaken(facts: Pick<Facts, 'nodes'>): string {
+  const unread = unreadMembers(facts);
+  const doubt =
+    unread.length === 0
+      ? 'It has taken no write.'
+      : `If ${listed(unread)} took writes after it, those are lost: nobody can look there.`;
+  return `This goes on with the data of the nodes that have come back, in place of the interrupted recovery. ${doubt}`;
+}

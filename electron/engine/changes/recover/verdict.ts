@@ -1,0 +1,265 @@
+/** Judges whether a recovery may run, which nodes go on, and what it cannot prevent. Pure. */
+
+import { parseGenerationId } from '../../../../cluster-node/contract/generation.ts';
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { wayToRenew } from '../../../contract/certificates.ts';
+import type { RecoveredNode } from '../../../contract/recovery.ts';
+import { isServing } from '../../monitoring/status/cluster-status.ts';
+import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
+import { type Advice, advice, joined } from '../../state/failures/pure/advice.ts';
+import { generationOf, sharesPort } from '../../state/store/records.ts';
+import { isMajority } from '../install/cluster/some-hosts.ts';
+import { differ, sayUnused } from '../install/plan/one-side.ts';
+import type { RecoveryFacts } from './facts.ts';
+import type { FoundNode } from './find-disks.ts';
+import { rivalSince } from './remains.ts';
+import { laterWrites, orderRefusals, sayOvertaken, unreadMembers } from './unfinished.ts';
+
+export interface Verdict {
+  /** It only finishes an interrupted recovery. */
+  readonly continues: boolean;
+  readonly nodes: RecoveredNode[];
+  readonly refusals: readonly Advice[];
+  readonly warnings: readonly Advice[];
+  /** Nothing is left of the present generation, so the loss must be accepted. */
+  readonly losesAll: boolean;
+}
+
+export function verdictOf(facts: RecoveryFacts): Verdict {
+  const { cluster, plan, generation } = facts;
+  const continues = isContinued(facts);
+  const nodes = facts.nodes.map((node) => nodeOf(node, facts));
+  const survivors = nodes.filter(({ survives }) => survives);
+  const ofOrder = orderRefusals(facts, continues);
+  if (continues) {
+    const former = nodes.filter((_, at) => facts.nodes[at]?.member.isLeaving);
+    const warnings = ofOrder.length === 0 ? [...laterWrites(facts), ...formerWarnings(facts, former)] : [];
+    const shown = nodes.map((node, at) => {
+      const isLeftOut = !former.includes(node) && (!node.survives || facts.nodes[at]?.isEmptied);
+      return isLeftOut ? { ...node, survives: false, staysMember: true } : node;
+    });
+    return { continues, nodes: shown, refusals: ofOrder, warnings, losesAll: false };
+  }
+  const refusals = ofOrder.length > 0 ? ofOrder : refusalsOf(facts, survivors);
+  const losesAll = facts.isOvertaken
+    ? unreadMembers(facts).length > 0
+    : generation < generationOf(cluster) || plan.upTo === 0 || hasOnlyItsSeed(facts) || rivalSince(facts) !== null;
+  const warnings = [
+    ...restoreWarnings(facts),
+    ...lossWarnings(facts, losesAll),
+    ...formerWarnings(facts, nodes),
+    ...otherWarnings(facts, survivors),
+    ...(hasExpired(facts, survivors) ? [renewal(facts, 'afterwards')] : []),
+  ];
+  return { continues, nodes, refusals, warnings: refusals.length === 0 ? warnings : [], losesAll };
+}
+
+/** It goes on without a minority that was emptied, or that is away while the others serve. After other losses it begins anew. */
+function isContinued({ isBegun, nodes, without, status }: RecoveryFacts): boolean {
+  const members = nodes.filter(({ member }) => !member.isLeaving);
+  const isSpared = ({ trouble }: FoundNode) => trouble?.kind === 'away' && isServing(status) === true;
+  if (!isBegun || !members.every((node) => isFit(node, without) || isSpared(node))) return false;
+  return isMajority(members.filter(({ trouble, isEmptied }) => trouble === null && !isEmptied).length, members.length);
+}
+
+/** The generation has served, and nothing is left of what it wrote. */
+function hasOnlyItsSeed({ cluster, disks }: RecoveryFacts): boolean {
+  const hasServed = cluster.beginnings?.at(-1)?.hasServed === true;
+  return hasServed && disks.every(({ source, survey }) => 'seed' in source || survey.chosenUpTo === 0);
+}
+
+function isFit({ member, trouble, isWritable }: FoundNode, without: readonly string[]): boolean {
+  return trouble === null && isWritable && member.moving === null && !without.includes(member.nodeId);
+}
+
+function mayGoOn(node: FoundNode, { nodes, without }: RecoveryFacts): boolean {
+  // The data of a former member may be all that is left of some writes. It returns only if no member can go on.
+  const isNeeded = !node.member.isLeaving || nodes.every((one) => one.member.isLeaving || !isFit(one, without));
+  return isNeeded && isFit(node, without);
+}
+
+function nodeOf(node: FoundNode, facts: RecoveryFacts): RecoveredNode {
+  const { member, host, trouble, disks } = node;
+  const disk = trouble?.kind ?? (disks.length === 0 ? 'empty' : 'read');
+  // A node and the one that was to replace it on its host cannot both run.
+  const survives = facts.nodes.find((one) => sharesPort(one.member, member) && mayGoOn(one, facts)) === node;
+  return { nodeId: member.nodeId, name: member.name, host, disk, found: sayFound(node, facts), survives };
+}
+
+function sayFound({ member, trouble, disks, isWritable }: FoundNode, { cluster, plan }: RecoveryFacts): string {
+  if (trouble !== null) return trouble.kind === 'away' ? 'its host does not answer' : `cannot be read: ${trouble.text}`;
+  const held = disks.map(({ survey: { generationId, chosenUpTo, accepted, troubles } }) => {
+    const { number } = parseGenerationId(generationId ?? '');
+    const of = number === generationOf(cluster) ? '' : `generation ${number}, `;
+    const more = accepted.length === 0 ? '' : `, accepted up to ${accepted.at(-1)?.upTo}`;
+    return [`${of}chosen up to slot ${chosenUpTo}${more}`, ...troubles].join('; ');
+  });
+  const unfit = [
+    ...plan.unused
+      .filter(({ disk, why }) => why !== 'undecided' && disks.includes(disk))
+      .map(({ why }) => `not used: ${sayUnused(why)}`),
+    ...(isWritable ? [] : ['its disk is read-only']),
+    ...(member.moving ? ['its data is half moved'] : []),
+  ];
+  return [...(held.length === 0 ? ['no data'] : held), ...unfit].join('; ');
+}
+
+function refusalsOf(facts: RecoveryFacts, survivors: readonly RecoveredNode[]): Advice[] {
+  const { cluster, status, serving, nodes } = facts;
+  const { name } = cluster;
+  if (cluster.lifecycle === 'destroying') return [`${name} is partly destroyed.`];
+  if (facts.isBehind) {
+    const host = nodes.find(({ trouble }) => trouble === null)?.host;
+    return [
+      advice(`Another console has recovered or restored ${name}. Take it over again.`, { kind: 'adoptCluster', host }),
+    ];
+  }
+  if (isServing(status) === true) {
+    const replace = advice('Replace the nodes that are lost.', { kind: 'replaceNode', cluster: name });
+    const isWhole = status.working.length === status.voters.length;
+    return [joined([`${name} has a quorum, so there is nothing to recover.`, ...(isWhole ? [] : [replace])])];
+  }
+  const isReturning = (node: string) =>
+    survivors.some((one) => one.name === node) && nodes.some(({ member }) => member.name === node && member.isLeaving);
+  const following = status.members.filter(({ sample }) => isServing(status) === null && sample?.believedLeader);
+  const signs = [
+    ...following.map((member) => `${member.name} follows a leader`),
+    // Former members that take the place of an interrupted recovery's nodes are stopped and read first.
+    ...serving.filter((node) => !isReturning(node)).map((node) => `${node} serves clients`),
+  ];
+  if (signs.length > 0)
+    return [
+      advice(
+        `The majority of ${name} is not lost, although this console does not reach it: ${listed(signs)}. A recovery would make a second cluster beside it. Mend the way to the hosts.`,
+        { kind: 'checkHosts', hosts: nodes.filter(({ trouble }) => trouble !== null).map(({ host }) => host) },
+      ),
+    ];
+  if (survivors.length > 0) return [...splitRefusals(facts), ...certificateRefusals(facts, survivors)];
+  const why = nodes.map(
+    (node) => `${node.member.name}: ${facts.without.includes(node.member.nodeId) ? 'left out' : sayFound(node, facts)}`,
+  );
+  return [
+    advice(
+      `No node of ${name} can go on (${why.join('; ')}). Bring back a host with a disk that can be written, or restore a backup as a new cluster.`,
+      { kind: 'restoreBackup' },
+    ),
+  ];
+}
+
+/** Only the operator can say which side to keep. */
+function splitRefusals({ nodes, plan }: RecoveryFacts): Advice[] {
+  const undecided = plan.unused.filter(({ why }) => why === 'undecided');
+  if (undecided.length === 0) return [];
+  const isParty = ({ disks }: FoundNode) =>
+    disks.some((own) => undecided.some(({ disk }) => disk === own || differ(disk, own)));
+  const names = listed(nodes.filter(isParty).map(({ member }) => member.name));
+  const text = `The logs of ${names} differ, and no majority has taken a side, so they cannot be combined. Back up each side. Then name the nodes of the side to give up, and only those, with --without: their disks are not used.`;
+  return [advice(text, { kind: 'readRunbook', runbook: 'replicas-differ' })];
+}
+
+function certificateRefusals(facts: RecoveryFacts, survivors: readonly RecoveredNode[]): Advice[] {
+  const { cluster, nodes, unasked } = facts;
+  // A renewal reaches only members that are still installed. Former members get theirs once they are members again.
+  const canRenew = nodes.some(({ member, disks }) => !member.isLeaving && disks.length > 0);
+  const refusals = canRenew && hasExpired(facts, survivors) ? [renewal(facts, 'first')] : [];
+  const running = nodes.filter(({ member, trouble }) => trouble?.kind === 'away' && unasked.includes(member.name));
+  if (running.length === 0) return refusals;
+  const hosts = running.map(({ host }) => host);
+  const text = `The majority of ${cluster.name} may not be lost: the client port on ${listed(hosts)} is open, but shows a certificate that has expired or is not trusted. Clients that are still connected may be served. Mend the way to the hosts, turn them off, or block that port.`;
+  return [...refusals, advice(text, { kind: 'checkHosts', hosts })];
+}
+
+function hasExpired({ expired }: RecoveryFacts, survivors: readonly RecoveredNode[]): boolean {
+  return survivors.some(({ nodeId }) => expired.includes(nodeId));
+}
+
+function renewal({ cluster: { name }, status }: RecoveryFacts, when: 'first' | 'afterwards'): Advice {
+  const text = `Certificates of ${name} have expired, so the recovered nodes would serve nobody. Renew them ${when}, which needs no majority.`;
+  return advice(text, wayToRenew(name, status.keys));
+}
+
+function restoreWarnings({ cluster, generation }: RecoveryFacts): Advice[] {
+  const { kind, stage } = unfinishedReseed(cluster) ?? {};
+  if (kind === 'recover' || stage !== 'begun' || generation < generationOf(cluster)) return [];
+  const text = `This goes on with the data of the interrupted restore. What the disks have from before it is set aside, and you can go back to it afterwards.`;
+  return [advice(text, { kind: 'showSetAside', cluster: cluster.name })];
+}
+
+function lossWarnings(facts: RecoveryFacts, losesAll: boolean): Advice[] {
+  const { cluster, generation, plan, nodes, status } = facts;
+  const { name } = cluster;
+  const unread = nodes.filter(({ trouble }) => trouble?.kind === 'unreadable').map(({ member }) => member.name);
+  const stopped = status.members.filter(({ service }) => service?.state === 'stopped');
+  const warnings: Advice[] = [];
+  if (facts.isOvertaken) warnings.push(sayOvertaken(facts));
+  else if (rivalSince(facts) !== null) {
+    const text = `Another console has begun to recover or restore ${name}, and these disks have only the data from before. All writes since would be lost. If a host of its nodes can be reached, take ${name} over from there instead.`;
+    warnings.push(advice(text, { kind: 'adoptCluster' }));
+  } else if (losesAll) {
+    const data = generation < generationOf(cluster) ? `of generation ${generation}, from before` : 'that it had after';
+    const begins = plan.upTo === 0 ? 'empty' : `with the data ${data} the last restore or recovery`;
+    const text = `Nothing is left of the present data, so ${name} would begin ${begins}. Stop its clients first, and restore a backup afterwards. If another console has moved it to other hosts, take it over from there instead.`;
+    warnings.push(advice(text, { kind: 'restoreInPlace', cluster: name }));
+  }
+  if (unread.length > 0)
+    warnings.push(
+      `The data of ${listed(unread)} cannot be read, and may have later writes. If you can mend that, do so first.`,
+    );
+  for (const { member, disks } of nodes) {
+    const why = plan.unused.find(({ disk }) => disks.includes(disk))?.why;
+    if (why === 'odd' || why === 'leftOut')
+      warnings.push(
+        advice(
+          `The disk of ${member.name} is not used: ${sayUnused(why)}. It may have the only copy of acknowledged writes. Its data is kept on its host.`,
+          { kind: 'readRunbook', runbook: 'replicas-differ' },
+        ),
+      );
+  }
+  if (plan.isComplete && rivalSince(facts) === null)
+    warnings.push(
+      advice(
+        'A quorum of the disks is intact. If their nodes can be started and reach each other, no recovery is needed.',
+        ...stopped.map((member) => ({ kind: 'startNode', cluster: name, node: member.name }) as const),
+      ),
+    );
+  return warnings;
+}
+
+function formerWarnings(
+  { cluster, releaseVersion, status, isBegun }: RecoveryFacts,
+  nodes: readonly RecoveredNode[],
+): Advice[] {
+  const former = nodes.filter(({ survives }) => !survives);
+  if (former.length === 0) return [];
+  const names = listed(former.map(({ name }) => name));
+  const warnings: Advice[] = [
+    `${names} will be ${former.length === 1 ? 'a former member' : 'former members'}: refused by the recovered nodes, and stopped for good once those have served and this console reaches ${former.length === 1 ? 'its host' : 'their hosts'}. The data there is kept.`,
+  ];
+  const away = former.filter(({ disk }) => disk === 'away');
+  if (away.length === 0) return warnings;
+  const hosts = listed(away.map(({ host }) => host));
+  const [is, its] = away.length === 1 ? ['is', 'its node'] : ['are', 'their nodes'];
+  const can =
+    isBegun || away.length >= status.quorumSize
+      ? 'can form a quorum and acknowledge writes that the recovered cluster never gets, and grant the same locks a second time'
+      : 'can answer serializable reads from the old data';
+  const learns =
+    cluster.releaseVersion === releaseVersion && !isBegun
+      ? 'A former member also stands down by itself when it reaches a recovered node.'
+      : 'A former member that runs an earlier release does not stand down by itself: only a console stops it.';
+  return [
+    ...warnings,
+    `Synod cannot tell whether ${hosts} ${is} dead or only cut off. As long as nobody reaches ${away.length === 1 ? 'it' : 'them'}, ${its} ${can}. Make sure that ${hosts} ${is} off, or that no client reaches ${away.length === 1 ? 'it' : 'them'}. ${learns}`,
+  ];
+}
+
+function otherWarnings({ cluster, releaseVersion }: RecoveryFacts, survivors: readonly RecoveredNode[]): Advice[] {
+  const unmanaged = (cluster.unmanaged ?? []).map(({ name }) => name);
+  const warnings: Advice[] = [];
+  if (unmanaged.length > 0)
+    warnings.push(`No console has installed ${listed(unmanaged)}: stop that by hand. Its disk is not read.`);
+  if (cluster.releaseVersion !== releaseVersion)
+    warnings.push(`The nodes are also upgraded, from ${cluster.releaseVersion} to ${releaseVersion}.`);
+  if (survivors.length < 3) warnings.push(`Afterwards ${cluster.name} tolerates no failure until you add nodes.`);
+  return warnings;
+}

@@ -1,0 +1,88 @@
+/** Deletes the data of earlier generations at the members whose hosts answer. */
+import { formatBytes, listed } from '../../../../cluster-node/contract/wording.ts';
+import type { SetAside } from '../../../contract/restore.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { advice, asNextStep } from '../../state/failures/pure/advice.ts';
+import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
+import { allHosts } from '../install/cluster/all-hosts.ts';
+import type { ClusterStep, ProvisioningParts } from '../install/cluster/rollout.ts';
+import type { SlowChange } from '../runner/slow-change.ts';
+import { refuseHalfAbandoned } from './facts.ts';
+import { deleteCopies, findSetAside } from './set-aside-data.ts';
+
+interface Order {
+  readonly clusterId: string;
+  /** Those that the operator saw. Missing: all. */
+  readonly generations?: readonly number[] | undefined;
+}
+
+interface Facts extends SetAside {
+  readonly cluster: StoredCluster;
+  readonly members: readonly StoredMember[];
+}
+
+export const setAsideDeletion: SlowChange<Order, Facts, ProvisioningParts> = {
+  name: 'deleteSetAside',
+  outline(parts, { clusterId }) {
+    const cluster = parts.store.cluster(clusterId);
+    refuseHalfAbandoned(parts, cluster, []);
+    return { ...headOf(cluster), steps: [] };
+  },
+  async observe(parts, { clusterId }) {
+    const cluster = parts.store.cluster(clusterId);
+    return { ...(await findSetAside(parts, cluster)), cluster, members: parts.store.listMembers(clusterId) };
+  },
+  plan(order, facts) {
+    const { cluster, generations } = facts;
+    const copies = generations.flatMap((one) => one.copies.filter(({ isFormer }) => !isFormer));
+    if (copies.length === 0)
+      return {
+        ...headOf(cluster),
+        steps: [],
+        outcome: () => `No member of ${cluster.name} has data set aside.${sayLeft(facts)}`,
+      };
+    const unseen = generations
+      .map(({ generation }) => generation)
+      .filter((one) => order.generations?.includes(one) === false);
+    const members = facts.members.filter(({ name }) => copies.some(({ node }) => node === name));
+    const deletion: ClusterStep = {
+      title: 'Delete the data that was set aside',
+      risk: 'touchesData',
+      says: copies.map(({ host, path, bytes }) => `${host}: delete ${path} (${formatBytes(bytes)})`),
+      run: (work) => allHosts(members, (member) => deleteCopies(work, member)),
+    };
+    const bytes = copies.reduce((sum, copy) => sum + copy.bytes, 0);
+    return {
+      ...headOf(cluster),
+      obstacle: unseen.length === 0 ? null : notShown(cluster, unseen),
+      steps: [deletion],
+      outcome: () =>
+        `The data that was set aside in ${cluster.name} is deleted: ${formatBytes(bytes)}.${sayLeft(facts)}`,
+    };
+  },
+};
+
+function headOf(cluster: StoredCluster) {
+  const { name } = cluster;
+  const refusal = `The name of ${name} was not repeated, and this deletes the data that was set aside. Nothing was changed.`;
+  const title = `Delete the data that was set aside in ${name}`;
+  return { kind: 'setAsideDelete', title, cluster, confirms: { name, refusal }, lock: 'majority' } as const;
+}
+
+function notShown({ name }: StoredCluster, unseen: readonly number[]): FailureError {
+  return new FailureError({
+    kind: 'consentOutdated',
+    message: `Generation ${listed(unseen)} of ${name} is set aside too, and was not shown. Nothing was deleted.`,
+    ...asNextStep(advice('Look at the list again.', { kind: 'showSetAside', cluster: name })),
+  });
+}
+
+function sayLeft({ generations, unknownOn }: SetAside): string {
+  const former = new Set(
+    generations.flatMap((one) => one.copies.flatMap(({ isFormer, node }) => (isFormer ? node : []))),
+  );
+  return [
+    unknownOn.length === 0 ? '' : ` ${listed(unknownOn)} did not answer, and may still have some.`,
+    former.size === 0 ? '' : ` Former members keep theirs until they are removed: ${listed([...former])}.`,
+  ].join('');
+}

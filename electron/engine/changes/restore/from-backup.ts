@@ -1,0 +1,99 @@
+import { stat } from 'node:fs/promises';
+import { formatBytes, formatDuration, roughly } from '../../../../cluster-node/contract/wording.ts';
+import type { BackupContent } from '../../../contract/backup.ts';
+import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
+import { type Advice, advice } from '../../state/failures/pure/advice.ts';
+import { utcTime } from '../../state/failures/pure/wording.ts';
+import { transferReport } from '../../state/operations/transfer.ts';
+import { generationOf, type StoredCluster } from '../../state/store/records.ts';
+import { readBackup } from '../backup/backup-file.ts';
+import { keysOfBackup } from '../backup/backup-keys.ts';
+import type { ClusterContext } from '../install/host/context.ts';
+import { outdated } from './consent.ts';
+import type { Source } from './source.ts';
+
+interface BackupFile {
+  readonly path: string;
+  readonly name?: string | undefined;
+}
+
+/** A restore that has begun its generation has its seed, so it can be continued after its file is gone. */
+export async function fromBackupOrOrder(
+  parts: ClusterContext,
+  cluster: StoredCluster,
+  file: BackupFile,
+): Promise<Source> {
+  const { command, stage } = unfinishedReseed(cluster) ?? {};
+  if (command?.kind !== 'restore' || command.file !== (file.name ?? file.path)) return fromBackup(parts, cluster, file);
+  const ordered: Source = {
+    command: (revisionBump) => ({ ...command, revisionBump }),
+    title: `Restore a backup into ${cluster.name}`,
+    name: `the backup ${command.file}`,
+    about: 'The hosts have the backup as it was when the restore began.',
+    ageMs: null,
+    backup: null,
+    warnings: [],
+    keys: () => Promise.resolve(null),
+    makeSeed: () => Promise.reject(new Error('the seed of a begun generation is not made again')),
+  };
+  if (stage === 'begun') return ordered;
+  // Once it has served, another backup under the same name is a new order.
+  return fromBackup(parts, cluster, file).catch((error: unknown) =>
+    stage === 'served' ? ordered : Promise.reject(error),
+  );
+}
+
+/** Verifies the whole file. Throws FailureError `badBackup`. */
+async function fromBackup(
+  parts: ClusterContext,
+  cluster: StoredCluster,
+  { path, name: file = path }: BackupFile,
+): Promise<Source> {
+  const backup = await readBackup(path);
+  const isDated = 'createdAtUnixMs' in backup;
+  const atUnixMs = isDated ? backup.createdAtUnixMs : (await stat(path)).mtimeMs;
+  const ageMs = Math.max(0, parts.clock() - atUnixMs);
+  const [age, at] = [formatDuration(Math.max(1000, roughly(ageMs))), utcTime(atUnixMs)];
+  return {
+    command: (revisionBump) => ({ kind: 'restore', file, sha256: backup.snapshotSha256, revisionBump }),
+    title: `Restore a backup into ${cluster.name}`,
+    name: `the backup ${file}`,
+    about: isDated
+      ? `The backup is ${age} old: it was taken from ${backup.clusterName} at ${at}, at revision ${backup.revision}.`
+      : `The backup is at least ${age} old: it has no date, and its file was written at ${at}. It ends at revision ${backup.revision}.`,
+    ageMs,
+    backup,
+    warnings: doubtsAbout(backup, cluster),
+    keys: () => keysOfBackup(path, backup),
+    async makeSeed({ run }, { report }) {
+      const tell = transferReport(report);
+      let sentBytes = 0;
+      const onPiece = ({ length }: Uint8Array) => {
+        run.signal.throwIfAborted();
+        tell({ sentBytes: (sentBytes += length), totalBytes: backup.snapshotBytes });
+      };
+      const generation = generationOf(cluster) + 1;
+      const order = { path, revisionBump: 0 };
+      const { seed, manifest } = await parts.seeds.take(cluster.clusterId, order, { generation, onPiece });
+      if (seed.sha256 !== backup.snapshotSha256) throw outdated(cluster.name, `${file} was replaced`);
+      return { seed, revision: manifest.revision };
+    },
+  };
+}
+
+function doubtsAbout(backup: BackupContent, { clusterId, name, settings }: StoredCluster): Advice[] {
+  const doubts: Advice[] = [];
+  if ('clusterId' in backup && backup.clusterId !== clusterId)
+    doubts.push(
+      `The backup is of another cluster: ${backup.clusterName} (${backup.clusterId}), not ${name} (${clusterId}).`,
+    );
+  const quotaBytes = settings?.quotaBytes;
+  if (quotaBytes !== undefined && backup.snapshotBytes > quotaBytes)
+    doubts.push(
+      advice(
+        `The backup has ${formatBytes(backup.snapshotBytes)} with its history, and the quota of ${name} is ${formatBytes(quotaBytes)}. If its keys alone exceed that, puts are refused after the restore.`,
+        { kind: 'readRunbook', runbook: 'quota-reached' },
+      ),
+    );
+  return doubts;
+}

@@ -1,0 +1,168 @@
+/** The data of an earlier generation as the source of a restore. It is read from the hosts like that of a recovery. */
+import { parseGenerationId } from '../../../../cluster-node/contract/generation.ts';
+import { formatDuration, listed, roughly } from '../../../../cluster-node/contract/wording.ts';
+import type { SetAside } from '../../../contract/restore.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
+import { type Reading, reachNode, surveyFolder } from '../data-folders/read-folder.ts';
+import { type Disk, nodeNameOf, planOf, writeSalvaged } from '../data-folders/salvage.ts';
+import { nextSeedPath } from '../generations/phases.ts';
+import type { ClusterContext } from '../install/host/context.ts';
+import { sayUnused } from '../install/plan/one-side.ts';
+import type { SalvagePlan } from '../install/plan/salvage-plan.ts';
+import { candidatesOf } from '../recover/remains.ts';
+import { findSetAside } from './set-aside-data.ts';
+import type { Source } from './source.ts';
+
+/** `wanted` null: the newest generation that has served. Throws FailureError `nothingSetAside`. */
+export async function fromSetAside(
+  parts: ClusterContext,
+  cluster: StoredCluster,
+  wanted: number | null,
+): Promise<Source> {
+  const all = await findSetAside(parts, cluster);
+  const found = all.generations.find((one) => (wanted === null ? one.hasServed : one.generation === wanted));
+  if (found === undefined) throw nothingSetAside(cluster, all, wanted);
+  const { generation, untilUnixMs, copies } = found;
+  // Making the seed reads the disks again, and tells why that fails.
+  const disks = await disksOf(parts, { ...found, cluster }, { signal: new AbortController().signal }).catch(() => []);
+  const { unused } = oneSideOf(parts, { cluster, generation }, disks);
+  const ageMs = untilUnixMs === null ? null : Math.max(0, parts.clock() - untilUnixMs);
+  const since = ageMs === null ? '' : ` ${formatDuration(Math.max(1000, roughly(ageMs)))} ago`;
+  return {
+    command: (revisionBump) => ({ kind: 'undoRestore', generation, revisionBump }),
+    title: `Go back to generation ${generation} of ${cluster.name}`,
+    name: `the data of generation ${generation}`,
+    about: `Generation ${generation} was set aside${since}, on ${listed(copies.map(({ host }) => host))}. What was written since is not in it.`,
+    ageMs,
+    backup: null,
+    warnings: [
+      ...doubtsAbout(found, cluster),
+      ...unused.map(({ disk, why }) => `The disk of ${nodeNameOf(disk)} is not used: ${sayUnused(why)}.`),
+    ],
+    keys: () => Promise.resolve(null),
+    async makeSeed(rollout, given) {
+      const at = { ...given, signal: rollout.run.signal };
+      const plan = oneSideOf(parts, { cluster, generation }, await disksOf(parts, { ...found, cluster }, at));
+      refuseGaps(plan, { cluster, generation });
+      const { slot, sha256, bytes, revision } = await writeSalvaged(parts, { plan, to: nextSeedPath(rollout) }, at);
+      return { seed: { slot, sha256, bytes, revisionBump: 0, isPlanted: false }, revision };
+    },
+  };
+}
+
+/** The log of an earlier generation. `node`: only what this former member has. Throws FailureError `nothingSetAside`. */
+export async function planOfSetAside(
+  parts: ClusterContext,
+  { cluster, generation, node }: { cluster: StoredCluster; generation: number | null; node: string | null },
+  at: Reading,
+): Promise<{ plan: SalvagePlan<Disk>; nodeName: string; untilUnixMs: number | null; doubts: string[] }> {
+  const all = await findSetAside(parts, cluster);
+  const found = all.generations
+    .filter((one) => generation === null || one.generation === generation)
+    .map((one) => ({ ...one, copies: one.copies.filter((copy) => node === null || copy.node === node) }))
+    .find(({ copies }) => copies.length > 0);
+  if (found === undefined) throw nothingToSave(cluster, all);
+  const of = { cluster, generation: found.generation };
+  const plan = oneSideOf(parts, of, await disksOf(parts, { ...found, cluster }, at));
+  refuseGaps(plan, of);
+  const unused = new Set(plan.unused.flatMap(({ disk }) => nodeNameOf(disk) ?? []));
+  const away = node === null ? all.unknownOn : [];
+  return {
+    plan,
+    doubts: [
+      ...(away.length === 0 ? [] : [`${listed(away)} did not answer, and may have later writes.`]),
+      ...(unused.size === 0 ? [] : [`The log of ${listed([...unused])} differs, and is not in it.`]),
+    ],
+    nodeName: found.copies.findLast((copy) => !unused.has(copy.node))?.node ?? '',
+    untilUnixMs: found.untilUnixMs,
+  };
+}
+
+/** Throws FailureError `nothingSetAside` if the logs differ and no majority had taken a side. */
+function oneSideOf(
+  parts: ClusterContext,
+  { cluster, generation }: { cluster: StoredCluster; generation: number },
+  disks: readonly Disk[],
+): SalvagePlan<Disk> {
+  const seedSlot = cluster.beginnings?.find((one) => one.generation === generation)?.seed.slot ?? 0;
+  const plan = planOf(parts, cluster, disks, { seedSlot });
+  if (!plan.unused.some(({ why }) => why === 'undecided')) return plan;
+  const { name } = cluster;
+  const nodes = disks.flatMap((disk) => nodeNameOf(disk) ?? []);
+  throw new FailureError({
+    kind: 'nothingSetAside',
+    message: `The logs of generation ${generation} of ${name} differ, and no majority had taken a side, so they cannot be combined. Nothing was changed.`,
+    nextStep: `Back up that generation as one node knew it (${listed(nodes)}), and restore the side to keep.`,
+    remedies: [
+      ...nodes.map((node) => ({ kind: 'backUpFromNode', cluster: name, node, generation }) as const),
+      { kind: 'readRunbook', runbook: 'replicas-differ' },
+    ],
+  });
+}
+
+type Generation = SetAside['generations'][number];
+
+/** A write was acknowledged by a majority, so half of the disks have it. */
+function doubtsAbout({ generation, copies }: Generation, { beginnings }: StoredCluster): string[] {
+  const members = beginnings?.find((one) => one.generation === generation + 1)?.membersBefore ?? 0;
+  if (copies.length >= members / 2) return [];
+  return [`Only ${copies.length} of its ${members} nodes can be read, so its last writes may be missing.`];
+}
+
+async function disksOf(
+  parts: ClusterContext,
+  { cluster, generation, copies }: Generation & { readonly cluster: StoredCluster },
+  at: Reading,
+): Promise<Disk[]> {
+  const disks = await Promise.all(
+    candidatesOf(parts, cluster).map(async (member) => {
+      const path = copies.find(({ node }) => node === member.name)?.path;
+      if (path === undefined) return [];
+      const source = { on: await reachNode(parts, { cluster, member }, at.signal), path };
+      return [{ memberSlot: member.memberSlot, source, survey: await surveyFolder(parts, source, at) }];
+    }),
+  );
+  // A folder without a superblock names no generation. Its name then has to do.
+  return disks
+    .flat()
+    .filter(
+      ({ survey: { generationId } }) => generationId === null || parseGenerationId(generationId).number === generation,
+    );
+}
+
+/** Going back must not replace data that serves by damaged data. */
+function refuseGaps(
+  plan: SalvagePlan<Disk>,
+  { cluster, generation }: { cluster: StoredCluster; generation: number },
+): void {
+  if (plan.upTo > 0 && plan.upTo >= plan.knownUpTo) return;
+  throw new FailureError({
+    kind: 'nothingSetAside',
+    message: `The folders of generation ${generation} of ${cluster.name} are damaged: none of them has slot ${plan.upTo + 1}. Nothing was changed.`,
+    nextStep: 'Go back to another generation, or restore a backup.',
+    remedies: [{ kind: 'restoreInPlace', cluster: cluster.name }],
+  });
+}
+
+function nothingSetAside({ name }: StoredCluster, { generations, unknownOn }: SetAside, wanted: number | null) {
+  const numbers = generations.map(({ generation }) => generation);
+  const others = numbers.length === 0 ? '' : ` The hosts have generation ${listed(numbers)}.`;
+  const unknown = unknownOn.length === 0 ? '' : ` ${listed(unknownOn)} did not answer.`;
+  return new FailureError({
+    kind: 'nothingSetAside',
+    message: `${name} has no ${wanted === null ? 'earlier data' : `generation ${wanted}`} set aside to go back to.${others}${unknown} Nothing was changed.`,
+    nextStep: 'Restore a backup instead.',
+    remedies: [{ kind: 'restoreInPlace', cluster: name }],
+  });
+}
+
+function nothingToSave({ name }: StoredCluster, { unknownOn }: SetAside): FailureError {
+  const unknown = unknownOn.length === 0 ? '' : ` ${listed(unknownOn)} did not answer.`;
+  return new FailureError({
+    kind: 'nothingSetAside',
+    message: `The hosts of ${name} have no such data set aside.${unknown} No file was written.`,
+    nextStep: 'See which generations they keep. To save the present data, name none.',
+    remedies: [{ kind: 'showSetAside', cluster: name }],
+  });
+}

@@ -1,0 +1,69 @@
+/** What speaks against a restore in place. Pure. */
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { wayToRenew } from '../../../contract/certificates.ts';
+import { type Advice, advice } from '../../state/failures/pure/advice.ts';
+import { isMajority } from '../install/cluster/some-hosts.ts';
+import type { RestoreFacts } from './facts.ts';
+
+export function refusalsOf({ cluster, members, away, isExpired, certificates, behind }: RestoreFacts): Advice[] {
+  const { name, lifecycle } = cluster;
+  const refusals = members.flatMap(({ name: node, moving }) =>
+    moving === null
+      ? []
+      : advice(`The data of ${node} are half moved. Finish the move first.`, {
+          kind: 'moveNode',
+          cluster: name,
+          node,
+          folder: moving.to ?? undefined,
+        }),
+  );
+  if (isExpired)
+    refusals.push(
+      advice(
+        `Certificates of ${name} have expired, so its nodes would not find each other again. Renew them first.`,
+        wayToRenew(name, certificates),
+      ),
+    );
+  if (lifecycle === 'destroying')
+    refusals.push(
+      advice(`${name} is partly destroyed. Restore the backup as a new cluster.`, { kind: 'restoreBackup' }),
+    );
+  if (!isMajority(members.length - away.length, members.length))
+    refusals.push(
+      advice(
+        `${listed(away)} ${away.length === 1 ? 'does' : 'do'} not answer, so the nodes there could go on with the old data. Bring a majority of the hosts back. If they are gone for good, recover ${name} first.`,
+        { kind: 'recoverCluster', cluster: name },
+        { kind: 'readRunbook', runbook: 'majority-lost' },
+      ),
+    );
+  return behind === null ? refusals : [behind, ...refusals];
+}
+
+function sayAuth({ now, after }: RestoreFacts['auth']): string[] {
+  if (after === true && now !== true)
+    return [
+      `Authentication is on in the backup${now === null ? '' : ', and off now'}. After the restore, clients without one of its users are refused.`,
+    ];
+  return after === false && now === true
+    ? [
+        'Authentication is off in the backup, and on now. After the restore, every client with a certificate may do anything.',
+      ]
+    : [];
+}
+
+export function warningsOf({ cluster, source, auth, away, stopped, releaseVersion }: RestoreFacts): Advice[] {
+  const unmanaged = (cluster.unmanaged ?? []).map(({ name }) => name);
+  return [
+    ...source.warnings,
+    ...sayAuth(auth),
+    ...away.map(
+      (host) =>
+        `${host} does not answer. Its node gets the data when you apply the plan. Until it meets another node, it may answer serializable reads from the old data.`,
+    ),
+    ...stopped.map((node) => `${node} was stopped on purpose, and is started too.`),
+    ...(unmanaged.length === 0 ? [] : [`Members that an etcd client has added are removed: ${listed(unmanaged)}.`]),
+    ...(cluster.releaseVersion === releaseVersion
+      ? []
+      : [`The nodes are also upgraded, from ${cluster.releaseVersion} to ${releaseVersion}.`]),
+  ];
+}

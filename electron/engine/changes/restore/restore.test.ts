@@ -1,0 +1,186 @@
+import { describe, expect, it } from 'vitest';
+import type { RestoreConsent } from '../../../contract/restore.ts';
+import type { OperationRun } from '../../state/operations/operations.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
+import { type ClusterWork, openRollout, type Rollout } from '../install/cluster/rollout.ts';
+import type { RestoreFacts } from './facts.ts';
+import { makeSeed, previewOf, restore } from './restore.ts';
+import type { Source } from './source.ts';
+
+const backup = { format: 'etcd', slot: 1, revision: 7, auth: null, snapshotBytes: 512, snapshotSha256: '' } as const;
+const members = [1, 2, 3].map((slot) => ({ nodeId: `n-${slot}`, name: `node-${slot}`, moving: null }));
+const cluster = { clusterId: 'c-1', name: 'orders', lifecycle: 'provisioned', releaseVersion: '1' } as StoredCluster;
+const order = { clusterId: 'c-1', source: { kind: 'backup', path: '/night.backup' }, revisionBump: 1e9 } as const;
+const seed = { slot: 1, sha256: 'a', bytes: 512, revisionBump: 0, isPlanted: false };
+const source: Source = {
+  command: (revisionBump) => ({ kind: 'restore', file: '/night.backup', sha256: 'a', revisionBump }),
+  title: 'Restore',
+  name: 'the backup',
+  about: 'It is old.',
+  ageMs: 1,
+  backup,
+  warnings: [],
+  keys: () => Promise.resolve(null),
+  makeSeed: () => Promise.resolve({ seed, revision: 7 }),
+};
+const facts: RestoreFacts = {
+  cluster,
+  generation: 1,
+  members,
+  hosts: [1, 2, 3].map((slot) => ({ hostId: `h-${slot}`, name: `db${slot}` })),
+  away: [],
+  stopped: [],
+  isExpired: false,
+  source,
+  keys: { added: 3, changed: 2, removed: 1, unchanged: 40 },
+  auth: { now: false, after: false },
+  releaseVersion: '1',
+  behind: null,
+};
+const preview = (change: Partial<RestoreFacts>) => previewOf(order, { ...facts, ...change });
+
+it('counts every key that would change, and says so if that is unknown', () => {
+  expect(preview({})).toMatchObject({ refusals: [], warnings: [] });
+  expect(preview({}).facts[1]).toBe(
+    '6 keys would change: 3 added back, 2 with another value, 1 removed; 40 unchanged.',
+  );
+  expect(preview({ keys: null }).facts[1]).toContain('unknown');
+});
+
+it('goes on without a minority of the hosts, but not without a majority, which could serve the old data', () => {
+  expect(preview({ away: ['db3'] })).toMatchObject({ refusals: [], warnings: [expect.stringContaining('db3')] });
+  expect(preview({ away: ['db2', 'db3'] }).refusals).toEqual([expect.stringContaining('db2 and db3 do not answer')]);
+  expect(preview({ members: members.slice(1), away: ['db3'] }).refusals).toHaveLength(1);
+});
+
+it('refuses while data is half moved, because it would set aside the wrong folder', () => {
+  const moving = { from: null, to: '/srv', isCopied: false };
+  expect(preview({ members: [{ nodeId: 'n-1', name: 'node-1', moving }] }).remedies).toMatchObject([
+    { kind: 'moveNode', folder: '/srv' },
+  ]);
+});
+
+it('says what becomes of leases and locks', () => {
+  expect(preview({}).facts.join()).toMatch(/No lease from before can be renewed.*lock.*second holder/);
+});
+
+it('says that the nodes are upgraded on the way', () => {
+  expect(preview({ releaseVersion: '2' }).warnings).toEqual(['The nodes are also upgraded, from 1 to 2.']);
+});
+
+it('refuses to stop nodes that could not form a quorum again with their certificates', () => {
+  const paused = { authorityKey: 'copied', replacement: 'paused' } as const;
+  expect(preview({ isExpired: true, certificates: paused }).remedies).toMatchObject([{ kind: 'replaceAuthority' }]);
+  expect(preview({ isExpired: true })).toMatchObject({
+    refusals: { length: 1 },
+    remedies: [{ kind: 'rotateCertificates' }],
+  });
+});
+
+it.for([
+  [false, true, /clients without one of its users are refused/],
+  [null, true, /^Authentication is on in the backup\./],
+  [true, false, /may do anything/],
+  [true, true, /^$/],
+  [true, null, /^$/],
+] as const)('warns if authentication goes from %s to %s', ([now, after, warning]) => {
+  expect(preview({ auth: { now, after } }).warnings.join()).toMatch(warning);
+});
+
+it('refuses after another console has changed the cluster, and a cluster that is partly destroyed', () => {
+  expect(preview({ behind: 'Adopt it again.' }).refusals).toEqual(['Adopt it again.']);
+  expect(preview({ cluster: { ...cluster, lifecycle: 'destroying' } }).remedies).toEqual([{ kind: 'restoreBackup' }]);
+});
+
+describe('the plan of a restore', () => {
+  const planOf = (change: Partial<RestoreFacts>, consent?: RestoreConsent) =>
+    restore.plan({ ...order, consent }, { ...facts, ...change });
+  const generation = { number: 2, startedAtUnixMs: 1, nextMemberSlot: 4 };
+  const interrupted = {
+    ...cluster,
+    lifecycle: 'incomplete',
+    generation,
+    beginnings: [{ kind: 'restore', hasServed: true }],
+    order: { command: source.command(1e9), generation },
+  } as StoredCluster;
+
+  it('asks for the name, locks a majority, and ends the stored order', () => {
+    expect(planOf({})).toMatchObject({
+      obstacle: null,
+      confirms: { name: 'orders' },
+      lock: 'majority',
+      unfinished: 'ends',
+    });
+  });
+
+  it('uploads before it stops the nodes, and names the step at which they start', () => {
+    const { runs } = preview({ away: ['db3'] });
+    expect(runs.map((line) => line.split(' ', 2).join(' '))).toEqual(['Send the', 'Stop 2', 'Set the', 'Start 2']);
+    expect(runs[1]).toContain(`until step ${runs.length}`);
+  });
+
+  it('stops if the facts are not those of the preview, or the data was replaced while the source was read', () => {
+    const { consent } = preview({});
+    const plans = [
+      planOf({}, consent),
+      planOf({ away: ['db3'] }, consent),
+      planOf({ cluster: { ...cluster, generation } }),
+    ];
+    expect(plans.map(({ obstacle }) => obstacle?.failure.kind)).toEqual([
+      undefined,
+      'consentOutdated',
+      'consentOutdated',
+    ]);
+  });
+
+  it('is accepted for one backup or generation, and for these members', () => {
+    const undo: Source = {
+      ...source,
+      command: (revisionBump) => ({ kind: 'undoRestore', generation: 4, revisionBump }),
+    };
+    expect(preview({}).consent).toMatchObject({ source: 'a', nodeIds: ['n-1', 'n-2', 'n-3'] });
+    expect(preview({ source: undo }).consent).toMatchObject({ source: '4' });
+  });
+
+  it('checks before the stop that no quorum would keep the old data', async () => {
+    const nodes = { status: () => ({ voters: [1, 2, 3], quorumSize: 2 }) };
+    const parts = { nodes, store: { listMembers: () => [] }, keysOf: () => ({ dir: '/nonexistent' }) };
+    const work = { parts, cluster } as unknown as ClusterWork;
+    const rollout = await openRollout(work);
+    const { steps, checkConsent } = planOf({});
+    const check = (risk: string, stopped: number[]) => () => {
+      Object.assign(rollout, { hosts: stopped.map((memberSlot) => ({ wish: { member: { memberSlot } } })) });
+      for (const step of steps) if (step.risk === risk) checkConsent?.(work, step);
+    };
+    expect(check('stopsVoter', [1])).toThrow('2 voters cannot be stopped');
+    expect(check('stopsVoter', [1, 2])).not.toThrow();
+    expect(check('touchesData', [1])).not.toThrow();
+  });
+
+  it('does not begin another generation when it is run again', () => {
+    const titles = (change: Partial<RestoreFacts>) => planOf(change).steps.map(({ title }) => title);
+    const again = { cluster: interrupted, generation: 2 };
+    expect(titles({})).toContain('Store and record the next generation');
+    expect(titles(again)).not.toContain('Store and record the next generation');
+    expect(preview(again)).toMatchObject({
+      title: 'Finish: Restore',
+      runs: { length: 1 },
+      consent: { continues: true },
+    });
+  });
+});
+
+it.for([
+  { seen: 900, first: 0, highest: 900 },
+  { seen: 900, first: 5000, highest: 5000 },
+  { seen: 3, first: 0, highest: 7 },
+])('goes on above revision $highest, whatever the backup ends at', async ({ seen, first, highest }) => {
+  const step: OperationRun['step'] = (_, action) => action({ progress: () => undefined });
+  const status = () => ({ members: [{ observation: { sample: { revision: seen } } }] });
+  const parts = { store: { listMembers: () => [] }, nodes: { status } };
+  const rollout = { parts, cluster: { ...cluster, beginnings: [{ revision: first }] }, run: { step } };
+  expect(await makeSeed(rollout as unknown as Rollout, source, 1e9)).toEqual({
+    revision: highest + 1e9,
+    seed: { ...seed, revisionBump: highest + 1e9 - 7 },
+  });
+});

@@ -1,0 +1,197 @@
+/**
+ * Restores a cluster in place, from a backup or from data that was set aside. Everything that can fail without harm
+ * comes before the nodes are stopped.
+ */
+import type { KeyChanges, RestoreConsent, RestorePreview } from '../../../contract/restore.ts';
+import { counted } from '../../state/failures/pure/wording.ts';
+import { generationOf } from '../../state/store/records.ts';
+import { sayHostsLeftOut } from '../generations/left-out.ts';
+import {
+  continueGeneration,
+  generationSteps,
+  markAs,
+  type NextGeneration,
+  startGeneration,
+} from '../generations/phases.ts';
+import { raisedAbove } from '../generations/revision.ts';
+import { keepsOrder } from '../generations/stored-order.ts';
+import { readRecord } from '../install/cluster/phases.ts';
+import { withVersions } from '../install/cluster/planning.ts';
+import {
+  type ClusterStep,
+  type ClusterWork,
+  onAllHosts,
+  openRollout,
+  type ProvisioningParts,
+  type Rollout,
+  rolloutOf,
+  WHOLE,
+} from '../install/cluster/rollout.ts';
+import { LEASES_END } from '../install/plan/lease-words.ts';
+import { previewOfPlan } from '../runner/admission.ts';
+import type { Change, Plan } from '../runner/change.ts';
+import { changedSince, judgeCommand, outdated, whoKeepsOldData } from './consent.ts';
+import { observeRestore, type RestoreFacts, type RestoreOrder } from './facts.ts';
+import { highestRevision } from './highest-revision.ts';
+import { refusalsOf, warningsOf } from './objections.ts';
+import type { Source } from './source.ts';
+
+const READ = { ...WHOLE, step: 'Read the data to restore' };
+const FIND_HIGHEST = { ...WHOLE, step: 'Find the highest revision' };
+
+type Steps = Pick<Plan<ProvisioningParts>, 'steps' | 'checkConsent'>;
+
+export const restore: Change<RestoreOrder, RestoreFacts, ProvisioningParts> = {
+  name: 'restore',
+  observe: observeRestore,
+  plan(order, facts) {
+    const { cluster, source } = facts;
+    const found = consentOf(order, facts);
+    const accepted = order.consent ?? found;
+    const change = changedSince(accepted, { ...found, generation: generationOf(cluster) });
+    return {
+      kind: 'clusterRestore',
+      title: source.title,
+      cluster,
+      refusals: refusalsOf(facts),
+      warnings: warningsOf(facts),
+      obstacle: change === null ? null : outdated(cluster.name, change),
+      confirms: {
+        name: cluster.name,
+        refusal: `The name of ${cluster.name} was not repeated, and this replaces its data. Nothing was changed.`,
+      },
+      lock: 'majority',
+      ...keepsOrder,
+      ...(found.continues ? continuing(facts) : beginning(order, facts, accepted)),
+      outcome: (work) => outcomeOf(rolloutOf(work), source),
+    };
+  },
+};
+
+export function previewOf(order: RestoreOrder, facts: RestoreFacts): RestorePreview {
+  const { source, keys } = facts;
+  const { about, backup, ageMs } = source;
+  const { title, ...planned } = previewOfPlan(restore.plan(order, facts));
+  const consent = consentOf(order, facts);
+  const effects = [
+    ...(backup === null ? [] : [sayKeys(keys)]),
+    'Users and roles are restored too. Name, endpoints, certificates and settings stay.',
+    LEASES_END,
+  ];
+  const said = consent.continues
+    ? {
+        title: `Finish: ${title}`,
+        facts: [about, 'This was begun before. What the cluster has acknowledged since is kept.'],
+      }
+    : { title, facts: [about, ...effects] };
+  return { ...said, ...planned, backup, ageMs, keys, consent };
+}
+
+function consentOf(
+  { revisionBump }: RestoreOrder,
+  { cluster, generation, source, members, away }: RestoreFacts,
+): RestoreConsent {
+  const command = source.command(revisionBump);
+  return {
+    generation,
+    source: command.kind === 'restore' ? command.sha256 : String(command.generation),
+    nodeIds: members.map(({ nodeId }) => nodeId),
+    away: [...away],
+    continues: judgeCommand(cluster, command).continues,
+  };
+}
+
+function beginning({ revisionBump }: RestoreOrder, facts: RestoreFacts, accepted: RestoreConsent): Steps {
+  const { cluster, source, hosts } = facts;
+  const nodes = startedNodes(facts);
+  let made: NextGeneration | null = null;
+  const next = () => {
+    if (made === null) throw new Error('the seed was not made yet');
+    return made;
+  };
+  const command = source.command(revisionBump);
+  const { aim, check, upload, fence, begin } = generationSteps({
+    command,
+    hosts,
+    place: cluster.place,
+    needs: 'majority',
+    next,
+  });
+  const stop = { ...fence, says: `Stop ${nodes}. Clients get no answers until step 4.` };
+  return {
+    steps: [
+      readRecord,
+      onAllHosts('none', {
+        title: 'Make the seed',
+        rows: [READ, FIND_HIGHEST],
+        run: async (rollout) => (made = await makeSeed(rollout, source, revisionBump)),
+      }),
+      aim,
+      check,
+      { ...upload, says: `Send ${source.name} to the hosts, while ${cluster.name} still runs.` },
+      stop,
+      begin,
+      ...startGeneration({
+        setAside: 'Set the present data aside on each host. It is not deleted, and you can go back to it.',
+        start: `Start ${nodes} at a revision ${revisionBump.toLocaleString('en-US')} above the highest so far, so that watchers read again.`,
+      }),
+      markAs('provisioned'),
+    ],
+    // The stop settles which nodes keep the old data.
+    checkConsent: (work, step) => step === stop && refuseOthersLeft(rolloutOf(work), accepted),
+  };
+}
+
+/** What the nodes of the interrupted restore have acknowledged since stays. */
+function continuing(facts: RestoreFacts): Steps {
+  const says = `Set the old data aside and start ${startedNodes(facts)} with ${facts.source.name}, where that is not done yet.`;
+  return { steps: [useThisRelease, readRecord, ...continueGeneration(says), markAs('provisioned')] };
+}
+
+const useThisRelease: ClusterStep = {
+  title: "Plan with this console's release",
+  risk: 'none',
+  run: (work: ClusterWork) => openRollout(work, { cluster: withVersions(work.parts, work.cluster) }),
+};
+
+function startedNodes({ members, away }: RestoreFacts): string {
+  return counted(members.length - away.length, 'node');
+}
+
+export async function makeSeed(rollout: Rollout, source: Source, bump: number): Promise<NextGeneration> {
+  const { run, log } = rollout;
+  const made = await run.step(READ, async (report) => {
+    const { seed, revision } = await source.makeSeed(rollout, { log, report });
+    return { state: 'succeeded', detail: `up to revision ${revision}`, seed, revision };
+  });
+  const highest = await run.step(FIND_HIGHEST, async () => {
+    const { revision, from } = await highestRevision(rollout);
+    return { state: 'succeeded', detail: `${revision}, ${from}`, revision };
+  });
+  return raisedAbove(made, { highest: highest.revision, bump });
+}
+
+function refuseOthersLeft({ parts, cluster, hosts, away }: Rollout, accepted: RestoreConsent): void {
+  const { voters, quorumSize } = parts.nodes.status(cluster.clusterId);
+  const stopped = hosts.map(({ wish }) => wish.member.memberSlot);
+  const change = whoKeepsOldData(accepted, {
+    away: away.map(({ wish }) => wish.host.name),
+    stopped,
+    voters,
+    quorumSize,
+  });
+  if (change !== null) throw outdated(cluster.name, change);
+}
+
+function sayKeys(keys: KeyChanges | null): string {
+  if (keys === null) return 'How many keys would change is unknown: no node answers.';
+  const { added, changed, removed, unchanged } = keys;
+  return `${counted(added + changed + removed, 'key')} would change: ${added} added back, ${changed} with another value, ${removed} removed; ${unchanged} unchanged.`;
+}
+
+function outcomeOf(rollout: Rollout, source: Source): string {
+  const { name, beginnings } = rollout.parts.store.cluster(rollout.cluster.clusterId);
+  rollout.run.recommend([{ kind: 'undoRestore', cluster: name }]);
+  const nodes = counted(rollout.hosts.length, 'node');
+  return `${name} serves ${source.name} on ${nodes}, from revision ${beginnings?.at(-1)?.revision}. Clients keep their endpoints and files. The data from before is set aside on the hosts.${sayHostsLeftOut(rollout)}`;
+}

@@ -1,0 +1,29 @@
+/** Where the data of a restore in place comes from: `from-backup.ts` or `from-set-aside.ts`. */
+import type { BackupContent } from '../../../contract/backup.ts';
+import type { CommandLog } from '../../state/audit/command-log.ts';
+import type { Advice } from '../../state/failures/pure/advice.ts';
+import type { StepReport } from '../../state/operations/operations.ts';
+import type { Restored } from '../backup/backup-keys.ts';
+import type { Rollout } from '../install/cluster/rollout.ts';
+import type { SeedFile } from '../install/plan/desired.ts';
+import type { RestoreCommand } from './consent.ts';
+
+export interface Source {
+  /** The order that restores it. */
+  readonly command: (revisionBump: number) => RestoreCommand;
+  readonly title: string;
+  /** For the middle of a sentence: "the backup /tmp/orders.backup". */
+  readonly name: string;
+  /** Sentences on what it is and how old. */
+  readonly about: string;
+  readonly ageMs: number | null;
+  readonly backup: BackupContent | null;
+  readonly warnings: readonly Advice[];
+  /** null: they are not known without making the seed. */
+  readonly keys: () => Promise<Restored | null>;
+  /** Writes the seed to `nextSeedPath`. Its revision is not raised yet. */
+  readonly makeSeed: (
+    rollout: Rollout,
+    at: { log: CommandLog; report: StepReport },
+  ) => Promise<{ seed: SeedFile; revision: number }>;
+}

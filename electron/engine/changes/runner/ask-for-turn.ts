@@ -1,0 +1,24 @@
+import type { TurnResult } from '../../../../cluster-node/contract/maintenance.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+
+/**
+ * Any member can ask for the cluster's turn. Tries those that work first, and among them `first`. The calls can be
+ * repeated, so the next one also reads back a lost answer.
+ */
+export async function askForTurn(
+  { cluster, members, working }: ClusterStatus,
+  call: (asked: MemberStatus) => Promise<TurnResult>,
+  first: (member: MemberStatus) => boolean,
+): Promise<TurnResult> {
+  const rank = (one: MemberStatus) => 2 * Number(working.includes(one.memberSlot)) + Number(first(one));
+  const problems: string[] = [];
+  for (const asked of members.toSorted((a, b) => rank(b) - rank(a)))
+    try {
+      return await call(asked);
+    } catch (error) {
+      problems.push(failureOf(error).message);
+    }
+  return { kind: 'noAnswer', reason: `No node of ${cluster.name} can be asked. ${problems[0] ?? 'None runs.'}` };
+}

@@ -1,0 +1,116 @@
+import { expect, it, vi } from 'vitest';
+import type { NodeWork } from '../../../../cluster-node/contract/node-work.ts';
+import type { NodeSample } from '../../../../cluster-node/contract/sample.ts';
+import { type Change, nodeIdOf } from '../../monitoring/status/observed-example.ts';
+import { down, ScriptedCluster } from '../actions/cluster-under-test.ts';
+import { awaitCatchUp, type CatchUp, requireCatchUp } from './catch-up.ts';
+import { WorkWatch } from './work-watch.ts';
+
+const wanted = { clusterId: 'c-00000001', nodeId: nodeIdOf(2), head: 500, signal: new AbortController().signal };
+const at = (decidedUpTo: number, more: Partial<NodeSample> = {}): Change => ({
+  sample: { decidedUpTo, pid: 7, work: null, ...more },
+});
+
+/** The node is in the next state after each whole wait, and stays in the last one. */
+function goingThrough(states: Change[], headAt = (_waits: number) => 500): ScriptedCluster {
+  const cluster = new ScriptedCluster({ voters: 3 });
+  const waits = () => cluster.happened.length;
+  Object.defineProperty(cluster, 'example', {
+    get: () => ({ voters: 3, change: { 1: at(headAt(waits())), 3: at(0), 2: states[waits()] ?? states.at(-1) } }),
+    set: () => {},
+  });
+  return cluster;
+}
+const after = (states: Change[], more: Partial<CatchUp> = {}) =>
+  awaitCatchUp(goingThrough(states), { ...wanted, ...more });
+
+it('waits as long as the node makes progress', async () => {
+  expect(await after([at(100), at(200), at(499), at(500)])).toEqual({ kind: 'caughtUp', decidedUpTo: 500 });
+});
+
+const MIB = 1 << 20;
+const fetching = (mib: number, slot = 400) => at(0, { work: { kind: 'fetch', done: mib * MIB, total: 9 * MIB, slot } });
+const starting = (kind: NodeWork['kind'], done: number): Change => ({
+  sample: false,
+  service: { work: { kind, done, total: null } },
+});
+
+it('waits while the node loads or fetches, and shows how far it is', async () => {
+  const shown: unknown[] = [];
+  const report = { progress: (_ratio: number, detail?: string) => void shown.push(detail) };
+  const start = [starting('compute', 1), starting('load', 5), starting('load', 6)];
+  const states = [...start, fetching(1), fetching(8), fetching(1, 450), at(450), at(500)];
+  expect(await after(states, { report })).toMatchObject({ kind: 'caughtUp' });
+  expect(shown).toContain('node-2 fetches a snapshot: 1 MiB of 9 MiB');
+  expect(shown).toContain('node-2 has decided 450 of 500 slots');
+});
+
+it('follows the others after a long copy, and says if it can never reach them', async () => {
+  const chasing = (slots: number[]) =>
+    awaitCatchUp(
+      goingThrough(
+        slots.map((slot) => at(slot)),
+        (waits) => 500 * 2 ** waits,
+      ),
+      wanted,
+    );
+  expect(await chasing([0, 500, 2000])).toEqual({ kind: 'caughtUp', decidedUpTo: 2000 });
+  const why = expect.stringContaining('it was 500 slots behind, and now is 4000');
+  expect(await chasing([0, 500, 1000, 2000, 4000, 8000])).toEqual({ kind: 'outrun', why });
+});
+
+it('gives a node that does not answer more time only while it computes', () => {
+  const seen = (cpuSeconds: number, afterMs: number) => {
+    const status = goingThrough([starting('compute', cpuSeconds)]).status();
+    return { ...status, nowUnixMs: status.nowUnixMs + afterMs };
+  };
+  const watch = new WorkWatch(seen(1, 0));
+  const isSlow = [seen(1, 1000), seen(2, 2000), seen(2, 8000)].map((one) => !watch.hasProgressed(one) && watch.isSlow);
+  expect(isSlow).toEqual([false, true, false]);
+});
+
+it('gives a node of an earlier release more time, and says so', () => {
+  const older = at(0, { behind: 'it fetches a snapshot', work: undefined });
+  const progress = vi.fn();
+  const isSlow = (state: Change) => new WorkWatch(goingThrough([state]).status(), { report: { progress } }).isSlow;
+  expect([fetching(1), older].map(isSlow)).toEqual([false, true]);
+  expect(progress).toHaveBeenLastCalledWith(0, expect.stringContaining('node-2 runs an earlier release'));
+});
+
+it.each<[Change[], string]>([
+  [[fetching(1), fetching(3), fetching(3), at(500)], 'it fetches a snapshot (3 MiB of 9 MiB)'],
+  [[starting('load', 9), starting('load', 2), at(500)], 'it loads a snapshot (2 B)'],
+  [[starting('compute', 1), starting('compute', 2), at(500)], 'it does not answer'],
+  [[...[1, 2, 3, 4, 5, 6].map((slot) => fetching(1, slot)), at(500)], 'it fetches a snapshot'],
+  [[at(100), at(100), at(500)], 'decided up to 100 of 500'],
+  [[at(100, { behind: 'it fetches a snapshot' })], 'decided up to 100 of 500 (it fetches a snapshot)'],
+  [[500, 600, 700, 800].map((slot) => at(slot, { quorumConnected: slot === 800 })), 'it cannot reach a quorum'],
+  [[down('stopped')], 'its service is stopped and it does not answer'],
+  [[{ never: true }], 'it is not reporting'],
+])('gives up after one wait without progress: %#', async (states, why) => {
+  expect(await after(states)).toEqual({ kind: 'stalled', why: expect.stringContaining(why) });
+});
+
+it('does not take the old process for the new one', async () => {
+  expect(await after([at(500)], { exceptPid: 7, isPointless: () => true })).toMatchObject({ kind: 'stalled' });
+  expect(await after([at(500), at(501, { pid: 8 })], { exceptPid: 7 })).toMatchObject({ decidedUpTo: 501 });
+});
+
+it('ends at once where waiting is pointless', async () => {
+  expect(await after([at(100), at(500)], { isPointless: () => true })).toEqual({ kind: 'pointless', decidedUpTo: 100 });
+});
+
+it('fails a step for a node whose log differs, however far it is', async () => {
+  const activeAlarms = [{ kind: 'logDiffers' }] as unknown as NodeSample['activeAlarms'];
+  await expect(
+    requireCatchUp(goingThrough([at(500, { activeAlarms })]), wanted, 'was restarted'),
+  ).rejects.toMatchObject({
+    failure: { kind: 'notLevel', host: 'host-2', remedies: [{ kind: 'showLog', node: 'node-2' }] },
+  });
+  expect(await requireCatchUp(goingThrough([at(500)]), wanted, 'runs')).toMatchObject({ state: 'succeeded' });
+});
+
+it('is not held up by other alarms', async () => {
+  const activeAlarms = [{ kind: 'other' }] as unknown as NodeSample['activeAlarms'];
+  expect(await after([at(500, { activeAlarms })])).toMatchObject({ kind: 'caughtUp' });
+});

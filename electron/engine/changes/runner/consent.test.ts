@@ -1,0 +1,25 @@
+import { expect, it } from 'vitest';
+import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
+import { nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
+import { changesSince, presentFacts } from './consent.ts';
+
+const status = clusterStatusOf(observedExample({ voters: 3 }));
+const now = presentFacts(status);
+
+it.each([
+  ['replaced', [1, 2, 4]],
+  ['removed', [1, 2, 3, 4]],
+  ['added', [1, 2]],
+])('a consent ends when a member is %s', (_, shown) => {
+  const given = { ...now, members: shown.map(nodeIdOf) };
+  expect(changesSince(given, now, status)).toEqual([expect.stringContaining('members of orders have changed')]);
+});
+
+it('a consent holds for the same members in the same generation', () => {
+  const given = { ...now, generation: 1, members: [3, 2, 1].map(nodeIdOf) };
+  expect(changesSince(given, now, status)).toEqual([]);
+});
+
+it('an accepted outage covers the loss of any node', () => {
+  expect(changesSince({ ...now, outage: true }, { ...now, outage: true, serving: [] }, status)).toEqual([]);
+});

@@ -1,0 +1,75 @@
+/** Makes the consent that goes with a preview, and says where one no longer holds. Pure. */
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import type { Consent } from '../../../contract/consent.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+
+/** `serving`: member slots. */
+export function consentOf(
+  { cluster, members }: ClusterStatus,
+  { outage, serving = [] }: { outage: boolean; serving?: readonly number[] },
+): Consent {
+  return {
+    clusterId: cluster.clusterId,
+    generation: cluster.generation?.number ?? 1,
+    members: members.map(({ nodeId }) => nodeId),
+    serving: members.filter(({ memberSlot }) => serving.includes(memberSlot)).map(({ nodeId }) => nodeId),
+    outage,
+  };
+}
+
+/** With one or two voters, writes stop whichever of them does. */
+export function needsEveryVoter({ voters, quorumSize }: ClusterStatus): boolean {
+  return voters.length - 1 < quorumSize;
+}
+
+/** The consent that a preview would come with now, if it stopped no node. */
+export function presentFacts(status: ClusterStatus): Consent {
+  return consentOf(status, { outage: false, serving: status.working });
+}
+
+/** One sentence for each difference that makes it another cluster than the one that was shown. */
+export function otherCluster(given: Consent, status: ClusterStatus): string[] {
+  const { generation, members } = presentFacts(status);
+  const { name } = status.cluster;
+  const come = members.filter((nodeId) => !given.members.includes(nodeId));
+  const isSame = come.length === 0 && members.length === given.members.length;
+  return [
+    ...(generation === given.generation ? [] : [`${name} was restored or recovered.`]),
+    ...(isSame ? [] : [`The members of ${name} have changed: now they are ${namesOf(status, members)}.`]),
+  ];
+}
+
+/** One sentence for each way in which `now` is worse than what was accepted. Empty: the consent holds. */
+export function changesSince(given: Consent, now: Consent, status: ClusterStatus): string[] {
+  const other = otherCluster(given, status);
+  if (given.abandons !== undefined && now.abandons !== undefined && given.abandons !== now.abandons)
+    other.push('Another change would be abandoned.');
+  if (other.length > 0 || given.outage) return other;
+  const lost = given.serving.filter((nodeId) => !now.serving.includes(nodeId));
+  return [
+    ...(lost.length === 0 ? [] : [`${namesOf(status, lost)} no longer ${lost.length === 1 ? 'serves' : 'serve'}.`]),
+    ...(now.outage ? ['Writes would stop, and that was not accepted.'] : []),
+  ];
+}
+
+/** `done`: says how far the command has got. */
+export function consentOutdated({ cluster }: ClusterStatus, changes: readonly string[], done: string): FailureError {
+  return new FailureError({
+    kind: 'consentOutdated',
+    message: `${cluster.name} is no longer as the preview showed it. ${changes.join(' ')} ${done}`,
+    nextStep: 'Check the state of the cluster, then run this again for a new preview.',
+    remedies: [{ kind: 'showStatus', cluster: cluster.name }],
+  });
+}
+
+/** Before the first change. Without `now`, only generation and members count. Throws FailureError `consentOutdated`. */
+export function refuseOutdated(given: Consent | undefined, status: ClusterStatus, now?: Consent): void {
+  if (given === undefined) return;
+  const changes = now === undefined ? otherCluster(given, status) : changesSince(given, now, status);
+  if (changes.length > 0) throw consentOutdated(status, changes, 'Nothing was changed.');
+}
+
+function namesOf({ members }: ClusterStatus, nodeIds: readonly string[]): string {
+  return listed(members.filter(({ nodeId }) => nodeIds.includes(nodeId)).map(({ name }) => name));
+}

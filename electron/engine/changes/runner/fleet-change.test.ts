@@ -1,0 +1,131 @@
+/** A sequence of changes. `happened` lists locks and steps in their order. */
+import { expect, it } from 'vitest';
+import type { HostReader } from '../../hosts/port/host-port.ts';
+import { observedExample } from '../../monitoring/status/observed-example.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { storedClusterSchema } from '../../state/store/records.ts';
+import { ScriptedCluster } from '../actions/cluster-under-test.ts';
+import type { Change, Lock, RunnerContext, Step } from './change.ts';
+import { awaitPart, beginFleetChange, type FleetContext, type FleetPlan, type FleetStep } from './fleet-change.ts';
+import { fleetContext } from './fleet-under-test.ts';
+import { beginChange, runNested } from './runner.ts';
+
+const cluster = storedClusterSchema.parse({
+  ...observedExample({ voters: 3 }).cluster,
+  runtimeVersion: 'r',
+  releaseVersion: 'v',
+});
+
+type Parts = RunnerContext & FleetContext;
+type Actions = readonly Step<RunnerContext>['run'][];
+
+const change: Change<Actions, null, RunnerContext> = {
+  name: 'example',
+  observe: () => null,
+  plan: (actions) => ({
+    kind: 'clusterRestart',
+    title: 'Change orders',
+    cluster,
+    lock: 'majority',
+    steps: actions.map((run) => ({ title: 'Act', risk: 'changesHost', run })),
+    outcome: () => 'Done.',
+  }),
+};
+
+const part = (...order: Actions): FleetStep<Parts> => ({
+  title: 'Part',
+  run: async (work) =>
+    awaitPart(work, await beginChange(work.parts, change, { order, ...work.asPart }), { progress() {} }),
+});
+
+const intruder: FleetStep<Parts> = { title: 'Intrude', run: ({ parts }) => beginChange(parts, change, { order: [] }) };
+
+function setUp() {
+  const happened: string[] = [];
+  const note = async (what: string) => void happened.push(what);
+  const lock = { release: () => note('releases') };
+  const parts: Parts = {
+    ...fleetContext(),
+    port: {} as HostReader,
+    nodes: new ScriptedCluster({ voters: 3 }),
+    refuseWhileHeld: async () => {},
+    newLock: () => lock,
+    newClaim: (_, { run, outer }): Lock => ({
+      run,
+      isTaken: false,
+      loss: null,
+      take: () => note(outer === lock ? 'shares the lock' : 'locks'),
+      succeed: async () => {},
+      fail: async () => {},
+    }),
+  };
+  const sequence = async (plan: Pick<FleetPlan<Parts>, 'steps' | 'cluster' | 'refusals' | 'obstacle'>) => {
+    const whole = { kind: 'clusterCreate', title: 'All', outcome: () => 'All done.', ...plan } as const;
+    const all = { name: 'sequence', observe: () => null, plan: () => whole };
+    return parts.operations.settled((await beginFleetChange(parts, all, { why: 'a file' })).operationId);
+  };
+  return { parts, happened, sequence, writes: () => note('writes') };
+}
+
+it('gives its lock and its reason to each part, and releases the lock after the last', async () => {
+  const { parts, happened, sequence, writes } = setUp();
+  expect(await sequence({ cluster, steps: [part(writes), part(writes)] })).toMatchObject({ state: 'succeeded' });
+  expect(happened.join()).toBe('shares the lock,writes,shares the lock,writes,releases');
+  expect(parts.audit.list({ limit: 5 }).map(({ why }) => why)).toEqual(['a file', 'a file', 'a file']);
+});
+
+it('keeps other changes out until it ends, also of a cluster that a part has created', async () => {
+  const { happened, sequence } = setUp();
+  const busy = { failure: { kind: 'busy', message: 'orders is being worked on: All.' } };
+  expect(await sequence({ cluster, steps: [intruder] })).toMatchObject(busy);
+  expect(happened).toEqual(['releases']);
+  expect(await sequence({ steps: [part(), intruder] })).toMatchObject(busy);
+  expect(await sequence({ steps: [intruder] })).toMatchObject({ state: 'succeeded' });
+});
+
+it('is no conflict for a change that is nested in a part', async () => {
+  const { happened, sequence, writes } = setUp();
+  await sequence({ cluster, steps: [part((work) => runNested(work, change, { order: [writes] }))] });
+  expect(happened).toContain('writes');
+});
+
+it('is refused beside another operation on its cluster', async () => {
+  const { parts, sequence } = setUp();
+  const { promise, resolve } = Promise.withResolvers<string>();
+  parts.operations.begin({ kind: 'clusterBackup', title: 'Back up', clusterId: cluster.clusterId }, () => promise);
+  await expect(sequence({ cluster, steps: [] }).finally(() => resolve(''))).rejects.toMatchObject({
+    failure: { kind: 'refused' },
+  });
+});
+
+it('stops its part when it is stopped', async () => {
+  const { parts, happened, sequence, writes } = setUp();
+  const stopsWhole: Actions[0] = ({ run }) =>
+    new Promise((resolve) => {
+      run.signal.addEventListener('abort', resolve);
+      void parts.operations.stop(parts.operations.running()[0]?.operationId ?? '');
+    });
+  await sequence({ steps: [part(stopsWhole, writes)] });
+  expect(happened.join()).toBe('shares the lock,releases');
+});
+
+it('does not begin with refusals or an obstacle', async () => {
+  const { happened, sequence, writes } = setUp();
+  const plan = { cluster, steps: [part(writes)] };
+  const obstacle = new FailureError({ kind: 'notConfirmed', message: 'No.', nextStep: 'Type it.' });
+  await expect(sequence({ ...plan, obstacle })).rejects.toBe(obstacle);
+  await expect(sequence({ ...plan, refusals: ['No.'] })).rejects.toMatchObject({ failure: { kind: 'refused' } });
+  expect(happened).toEqual([]);
+});
+
+it('stops a part that begins after it was stopped', async () => {
+  const { parts, sequence } = setUp();
+  const stops: FleetStep<Parts> = { title: 'Stop', run: ({ run }) => void parts.operations.stop(run.operationId) };
+  let wasStopped = true;
+  const looks: Actions[0] = async ({ run }) => {
+    await new Promise((resolve) => setImmediate(resolve));
+    wasStopped = run.signal.aborted;
+  };
+  await sequence({ steps: [stops, part(looks)] });
+  expect(wasStopped).toBe(true);
+});

@@ -1,0 +1,38 @@
+import { expect, test } from 'vitest';
+import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
+import { type Change, NOW, observedExample } from '../../monitoring/status/observed-example.ts';
+import { headNow, isHeardSince, isLevel } from './follow.ts';
+
+const OLD = { ageMs: 500 };
+const NEW = { ageMs: 50 };
+const statusWith = (change: Record<number, Change>) => clusterStatusOf(observedExample({ voters: 3, change }));
+const isHeard = (change: Record<number, Change>) => isHeardSince(statusWith(change), NOW - 100);
+
+test('a node that did not work when it was last seen is looked at once more, one that works or is silent is not waited for', () => {
+  const withThird = (change: Change) => isHeard({ 1: NEW, 2: NEW, 3: { ...OLD, ...change } });
+  const justStarted = { believedLeader: 0, quorumConnected: false };
+  expect(withThird({})).toBe(true);
+  expect(withThird({ sample: justStarted })).toBe(false);
+  expect(withThird({ sample: justStarted, ...NEW })).toBe(true);
+  expect(withThird({ sample: false })).toBe(false);
+  expect(withThird({ ageMs: 60_000 })).toBe(true);
+  expect(withThird({ never: true })).toBe(false);
+});
+
+test('a leader whose last sample had not heard a follower yet is looked at once more', () => {
+  const peers = statusWith({}).members[0]?.sample?.peers ?? [];
+  const sample = { peers: peers.map((peer) => (peer.memberSlot === 3 ? { ...peer, heardMsAgo: null } : peer)) };
+  const stale = { 1: { sample, ...OLD }, 2: NEW, 3: NEW };
+  expect(statusWith(stale).working).toEqual([1, 2]);
+  expect(isHeard(stale)).toBe(false);
+  expect(isHeard({ ...stale, 1: { sample, ...NEW } })).toBe(true);
+});
+
+test('the slot to catch up to is the highest that any node has decided', () => {
+  expect(headNow(statusWith({ 2: { sample: { decidedUpTo: 1200 } }, 3: { sample: false } }))).toBe(1200);
+});
+
+test('neither an old process nor a silent node has caught up', () => {
+  const { members } = statusWith({ 2: { sample: { pid: 7 } }, 3: { sample: false } });
+  expect(members.map((member) => isLevel(member, { head: 1000, exceptPid: 7 }))).toEqual([true, false, false]);
+});

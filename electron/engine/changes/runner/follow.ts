@@ -1,0 +1,83 @@
+/** Waits, sample by sample, until a cluster or a node reaches an expected state. */
+
+import { formatBallot } from '../../../../cluster-node/contract/ballot.ts';
+import type { NodeReader } from '../../monitoring/live/node-port.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import type { LeaderChange } from '../../monitoring/telemetry/leader-changes.ts';
+import type { Wait } from '../../monitoring/telemetry/observations.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+
+export type Followed = Pick<NodeReader, 'observations' | 'status'>;
+
+/**
+ * Calls `probe` with each new status of the cluster until it returns a value. Returns null after the timeout, which is
+ * stretched while an agent starts.
+ */
+export function follow<T>(port: Followed, wait: Wait, probe: (status: ClusterStatus) => T | null): Promise<T | null> {
+  const isSlow = () => wait.isSlow?.() === true || hasStartingAgent(port, wait.clusterId);
+  return port.observations.waitFor(() => probe(port.status(wait.clusterId)), { ...wait, isSlow });
+}
+
+function hasStartingAgent(port: Followed, clusterId: string): boolean {
+  try {
+    return [...port.status(clusterId).hosts.values()].some(({ isAgentStarting }) => isAgentStarting);
+  } catch {
+    // The cluster is gone, which the caller finds out after its wait.
+    return false;
+  }
+}
+
+export function memberOf(status: ClusterStatus, nodeId: string): MemberStatus {
+  const member = status.members.find((one) => one.nodeId === nodeId);
+  if (!member) throw new RangeError(`node ${nodeId} is not a member of ${status.cluster.name}`);
+  return member;
+}
+
+/**
+ * The slot that a node must reach to have caught up: the highest that any reporting node has decided. 0: none reports.
+ */
+export function headNow(status: ClusterStatus): number {
+  return Math.max(0, ...status.members.map((member) => member.sample?.decidedUpTo ?? 0));
+}
+
+/**
+ * The node runs, reaches a quorum, and has decided everything up to `head`. `exceptPid`: its old process, which does
+ * not count.
+ */
+export function isLevel(member: MemberStatus, at: { head: number; exceptPid: number | null }): boolean {
+  const sample = member.sample;
+  return sample !== null && sample.pid !== at.exceptPid && sample.quorumConnected && sample.decidedUpTo >= at.head;
+}
+
+/**
+ * True if the status is recent enough to say that a node does not work. A cluster that has just started may serve with
+ * all its nodes before the samples show it. Whether a node works also depends on the leader's sample, so all nodes that
+ * report must have done so after `sinceUnixMs`, unless all of them work.
+ */
+export function isHeardSince({ members, working }: ClusterStatus, sinceUnixMs: number): boolean {
+  if (members.some(({ observation }) => observation === null)) return false;
+  const reporting = members.filter(({ fresh }) => fresh);
+  return (
+    reporting.every(({ memberSlot }) => working.includes(memberSlot)) ||
+    reporting.every(({ observation }) => (observation?.observedAtUnixMs ?? 0) > sinceUnixMs)
+  );
+}
+
+/** The first leader change after the given time. Waits briefly for the new leader's own report. null: none is known. */
+export async function leaderChangeAfter(
+  port: NodeReader,
+  at: { clusterId: string; sinceUnixMs: number; signal: AbortSignal },
+): Promise<LeaderChange | null> {
+  const change = () => port.leaders.firstAfter(at.clusterId, at.sinceUnixMs);
+  const wait = { ...at, timeoutMs: limitMs.nextSample };
+  return (await port.observations.waitFor(() => (change()?.isByLeader ? change() : null), wait)) ?? change();
+}
+
+/** "node-2 leads under ballot 4.2, after 212 ms without a leader."; "" when nothing changed. */
+export function sayLeaderChange(status: ClusterStatus, change: LeaderChange | null): string {
+  const leader = status.members.find((member) => member.memberSlot === change?.memberSlot);
+  if (!change || !leader) return '';
+  const gap = change.gapMs === null ? '' : `, after ${change.gapMs} ms without a leader`;
+  return ` ${leader.name} leads under ballot ${formatBallot(change.ballot)}${gap}.`;
+}

@@ -1,0 +1,398 @@
+/** What the runner does for every change. `cluster.happened` lists locks, steps and calls to the nodes in their order. */
+import { beforeEach, describe, expect, it } from 'vitest';
+import type { Operation } from '../../../contract/model.ts';
+import type { HostReader } from '../../hosts/port/host-port.ts';
+import { nodeIdOf } from '../../monitoring/status/observed-example.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import { advice } from '../../state/failures/pure/advice.ts';
+import { type StoredCluster } from '../../state/store/records.ts';
+import { down, ScriptedCluster } from '../actions/cluster-under-test.ts';
+import { planChange, previewOfPlan } from './admission.ts';
+import type { Accepted, Change, ClaimRequest, Lock, Plan, RunnerContext, Step } from './change.ts';
+import { presentFacts } from './consent.ts';
+import { fleetContext, storedExample as stored } from './fleet-under-test.ts';
+import { beginChange, runChange, runNested } from './runner.ts';
+import { beginSlowChange, type SlowChange } from './slow-change.ts';
+
+const { clusterId } = stored;
+const failure = (kind: 'noQuorum' | 'lockLost' | 'lockedByOther' | 'noAuthorityKey' | 'consentOutdated') =>
+  new FailureError({ kind, message: `It is ${kind}.`, nextStep: 'Look.' });
+const fail = (thrown: unknown) => () => {
+  throw thrown;
+};
+
+let cluster: ScriptedCluster;
+let parts: RunnerContext;
+let claims: ClaimRequest[];
+let loss: FailureError | null;
+let lifecycle: StoredCluster['lifecycle'];
+
+beforeEach(() => {
+  const services = fleetContext();
+  services.store.putCluster(stored);
+  cluster = new ScriptedCluster({ voters: 3 });
+  [claims, loss, lifecycle] = [[], null, 'provisioned'];
+  const status = () => ({ ...cluster.status(), cluster: { ...cluster.status().cluster, lifecycle } });
+  parts = {
+    ...services,
+    port: {} as HostReader,
+    nodes: { ...cluster, status },
+    newClaim: (request, { run }) => (claims.push(request), lockFor(run)),
+    refuseWhileHeld: async () => void cluster.happened.push('looks for a lock'),
+  };
+});
+
+function lockFor(run: Lock['run']): Lock {
+  const lock = {
+    run,
+    isTaken: false,
+    get loss() {
+      return loss;
+    },
+    async take() {
+      if (!lock.isTaken) cluster.happened.push('locks');
+      lock.isTaken = true;
+    },
+    succeed: async (outcome: string) => void (lock.isTaken && cluster.happened.push(`records ${outcome}`)),
+    fail: async (reason: string) => void (lock.isTaken && cluster.happened.push(`records ${reason}`)),
+  };
+  return lock;
+}
+
+type Part = Partial<Plan<RunnerContext>>;
+const step = (title: string, risk: Step<RunnerContext>['risk'], more: Partial<Step<RunnerContext>> = {}) => ({
+  title,
+  risk,
+  run: () => cluster.happened.push(title),
+  ...more,
+});
+const change: Change<Part, null, RunnerContext> = {
+  name: 'example',
+  observe: () => null,
+  plan: (part) => ({
+    kind: 'clusterRestart',
+    title: 'Change orders',
+    cluster: stored,
+    lock: 'majority',
+    steps: [step('writes', 'changesHost')],
+    outcome: () => 'Done.',
+    ...part,
+  }),
+};
+
+async function run(order: Part, accepted: Accepted = {}): Promise<Operation> {
+  return parts.operations.settled((await beginChange(parts, change, { ...accepted, order })).operationId);
+}
+
+/** The failure of the call. Nothing may have happened. */
+async function refusal(order: Part, accepted: Accepted = {}) {
+  const admit = () => cluster.happened.push('admits');
+  const refused = await run({ ...order, admit }, accepted).then(() => null, failureOf);
+  expect(refused === null ? [] : cluster.happened).toEqual([]);
+  return refused;
+}
+
+function other(about: { kind?: Operation['kind']; clusterId?: string } = { clusterId }) {
+  const { promise, resolve } = Promise.withResolvers<string>();
+  const { operationId } = parts.operations.begin(
+    { kind: 'clusterBackup', title: 'Back up', ...about },
+    ({ signal }) => {
+      signal.addEventListener('abort', () => resolve(''));
+      return promise;
+    },
+  );
+  return { operationId, end: () => parts.operations.stop(operationId) };
+}
+
+describe('steps', () => {
+  it('run in their order, under a lock from the first one that changes a host', async () => {
+    const skipped = step('skipped', 'changesHost', { applies: () => false });
+    const steps = [skipped, step('looks', 'none'), step('writes', 'changesHost'), step('checks', 'none')];
+    const admit = () => cluster.happened.push('admits');
+    expect(await run({ steps, admit, nodeId: nodeIdOf(2) })).toMatchObject({
+      state: 'succeeded',
+      outcome: 'Done.',
+      kind: 'clusterRestart',
+      clusterId,
+      nodeId: nodeIdOf(2),
+    });
+    expect(cluster.happened.join()).toBe('admits,looks,locks,writes,checks,records Done.');
+  });
+
+  it.each<[Part, string]>([
+    [{ lock: 'respect' }, 'looks for a lock,first,second'],
+    [{ lock: 'ignore' }, 'first,second'],
+    [{ needsLock: () => false }, 'first,second'],
+    [{ needsLock: () => cluster.happened.includes('first') }, 'first,locks,second,records Done.'],
+  ])('take no lock that the plan does not need: %o', async (part, happened) => {
+    await run({ ...part, steps: [step('first', 'changesHost'), step('second', 'changesHost')] });
+    expect(cluster.happened.join()).toBe(happened);
+  });
+
+  it('ask for as many hosts as the plan says', async () => {
+    await run({ lock: 'some' });
+    expect(claims).toMatchObject([{ needs: 'some', title: 'Change orders', endsOrder: false }]);
+  });
+
+  it('are the lines of the preview and the rows of the operation', async () => {
+    const rows = (name: string) => [{ hostId: null, host: null, step: name }];
+    const steps = [step('a', 'none', { says: 'Look.', rows: rows('A') }), step('b', 'none', { rows: rows('B') })];
+    const { plan } = await planChange(parts, change, { order: { steps, warnings: ['Slow.'] } });
+    expect(previewOfPlan(plan)).toMatchObject({ runs: ['Look.'], warnings: ['Slow.'], refusals: [] });
+    expect(cluster.happened).toEqual([]);
+    expect((await run({ steps })).steps.map((one) => one.step)).toEqual(['A', 'B']);
+  });
+
+  it('of a nested change run under the same lock', async () => {
+    const order = { steps: [step('inner', 'changesHost')] };
+    const nests = step('nests', 'changesHost', { run: (work) => runNested(work, change, { order }) });
+    await run({ steps: [nests, step('outer', 'changesHost')] });
+    expect(cluster.happened.join()).toBe('locks,inner,outer,records Done.');
+  });
+
+  it('can be part of a larger operation, which is no conflict', async () => {
+    const { operationId } = parts.operations.begin({ kind: 'labUp', title: 'Lab', clusterId }, (inner) =>
+      runChange(parts, change, { order: {}, run: inner, why: 'a trial' }),
+    );
+    expect(await parts.operations.settled(operationId)).toMatchObject({ state: 'succeeded', outcome: 'Done.' });
+    expect(parts.audit.list({ limit: 5 })).toMatchObject([{ operationId, why: 'a trial' }]);
+  });
+
+  it('change nothing more once the operation is stopped', async () => {
+    const stops = step('stops', 'changesHost', { run: (work) => void parts.operations.stop(work.run.operationId) });
+    expect(await run({ steps: [stops, step('writes', 'changesHost')] })).toMatchObject({ state: 'unknown' });
+    expect(cluster.happened).not.toContain('writes');
+  });
+});
+
+describe('the call fails, and nothing happens,', () => {
+  it('with the refusals and their remedies', async () => {
+    const remedy = { kind: 'showStatus', cluster: 'orders' } as const;
+    expect(await refusal({ refusals: ['No.', advice('Never.', remedy)] })).toMatchObject({
+      kind: 'refused',
+      message: 'No. Never.',
+      remedies: [remedy],
+    });
+  });
+
+  it('with an obstacle', async () => {
+    expect(await refusal({ obstacle: failure('noAuthorityKey') })).toMatchObject({ kind: 'noAuthorityKey' });
+  });
+
+  it('until the name is typed', async () => {
+    const confirms = { name: 'node-2', refusal: 'Its data is deleted.' };
+    expect(await refusal({ confirms })).toMatchObject({ kind: 'notConfirmed', message: confirms.refusal });
+    expect(await refusal({ confirms }, { confirmName: 'node-1' })).toMatchObject({ kind: 'notConfirmed' });
+    expect(await refusal({ confirms }, { confirmName: 'node-2' })).toBeNull();
+  });
+
+  it('until an outage is accepted', async () => {
+    const order = { consent: { ...presentFacts(cluster.status()), outage: true }, warnings: ['Writes stop.'] };
+    expect(await refusal(order, { acceptOutage: false })).toMatchObject({
+      kind: 'notAgreed',
+      message: 'Writes stop. Nothing was changed.',
+    });
+    expect(await refusal(order, { acceptOutage: true })).toBeNull();
+  });
+
+  it('if the plan is worse than the one that was shown', async () => {
+    const consent = presentFacts(cluster.status());
+    expect(await refusal({ consent: { ...consent, outage: true } }, { consent })).toMatchObject({
+      kind: 'consentOutdated',
+    });
+    expect(await refusal({ consent }, { consent, acceptOutage: false })).toBeNull();
+  });
+
+  it('beside another operation on the cluster', async () => {
+    const { operationId } = other();
+    expect(await refusal({})).toMatchObject({ kind: 'busy', message: 'orders is being worked on: Back up.' });
+    expect(await refusal({ conflictsWith: ({ kind }) => kind === 'clusterBackup' })).toMatchObject({ kind: 'busy' });
+    expect(await refusal({ previewsConflicts: true, refusals: ['No.'] })).toMatchObject({
+      kind: 'refused',
+      message: '"Back up" is still running; wait for its end. No.',
+    });
+    expect(await refusal({ conflictsWith: ({ kind }) => kind === 'failover' })).toBeNull();
+    expect(await refusal({ previewsConflicts: true }, { askedBy: operationId })).toBeNull();
+  });
+
+  it('while its lab is taken down, but not beside work on other clusters', async () => {
+    other({ clusterId: 'c-00000009' });
+    other({ kind: 'labDown' });
+    expect(await refusal({ cluster: { ...stored, origin: 'lab' } })).toMatchObject({ kind: 'busy' });
+    expect(await refusal({ previewsConflicts: true })).toBeNull();
+  });
+
+  it('beside an unfinished order, unless the plan has judged that', async () => {
+    lifecycle = 'destroying';
+    expect(await refusal({})).toMatchObject({ kind: 'unfinishedChange', nextStep: expect.stringContaining('Destroy') });
+    expect(await refusal({ previewsConflicts: true })).toMatchObject({ kind: 'refused' });
+    expect(await refusal({ unfinished: 'judged' })).toBeNull();
+  });
+
+  it('but a cluster that is not stored yet has no unfinished order', async () => {
+    lifecycle = 'destroying';
+    expect(await refusal({ cluster: { ...stored, clusterId: 'c-00000009' } })).toBeNull();
+  });
+
+  it('for the second of two orders that come at once', async () => {
+    const ends = await Promise.allSettled([run({}), run({})]);
+    expect(ends).toMatchObject([{ status: 'fulfilled' }, { reason: { failure: { kind: 'busy' } } }]);
+  });
+});
+
+it('facts are read again if another change has ended while they were read', async () => {
+  const ending = [other(), other({ clusterId: 'c-00000009' })];
+  let looks = 0;
+  const observe = async () => (await ending[looks++]?.end(), null);
+  await planChange(parts, { ...change, observe }, { order: {} });
+  expect(looks).toBe(2);
+});
+
+describe('the consent is checked again', () => {
+  const stops = (more = {}) => step('stops', 'stopsVoter', { stops: { nodeId: nodeIdOf(2), verb: 'stop' }, ...more });
+  const becomes = (example: ScriptedCluster['example']) =>
+    step('meanwhile', 'none', { run: () => (cluster.example = example) });
+
+  it('before the first change', async () => {
+    const steps = [becomes({ voters: 5 }), step('writes', 'changesHost')];
+    const { failure } = await run({ steps }, { consent: presentFacts(cluster.status()) });
+    expect([failure?.kind, cluster.happened]).toEqual(['consentOutdated', []]);
+  });
+
+  it('but not for a change that runs in any case', async () => {
+    const consent = { ...presentFacts(cluster.status()), generation: 2 };
+    expect(await run({ lock: 'ignore' }, { consent })).toMatchObject({ state: 'succeeded' });
+  });
+
+  it('but not against the members that the change itself has changed', async () => {
+    const steps = [step('adds', 'changesHost'), becomes({ voters: 5 }), step('writes', 'changesHost')];
+    expect(await run({ steps }, { consent: presentFacts(cluster.status()) })).toMatchObject({ state: 'succeeded' });
+  });
+
+  it('before each step that stops a voter or touches data', async () => {
+    const steps = [step('a', 'none'), step('b', 'changesHost'), step('c', 'stopsVoter'), step('d', 'touchesData')];
+    const checkConsent: Part['checkConsent'] = async (_, { title }) => {
+      if (title === 'd') throw failure('consentOutdated');
+      cluster.happened.push('holds');
+    };
+    await run({ steps, checkConsent });
+    expect(cluster.happened.join()).toBe('a,locks,b,holds,c,records It is consentOutdated.');
+  });
+
+  it('by the nodes, whose lock covers the step that stops one', async () => {
+    await run({ steps: [stops()] });
+    expect(cluster.happened.join()).toBe('locks,takeTurn,stops,releaseTurn,records Done.');
+  });
+
+  it.each<[Accepted, string | undefined]>([
+    [{}, 'wouldLoseQuorum'],
+    [{ acceptOutage: false }, 'wouldLoseQuorum'],
+    [{ acceptOutage: true }, undefined],
+  ])('so that a stop takes the quorum only if that was accepted: %o', async (accepted, kind) => {
+    const steps = [becomes({ voters: 3, change: { 3: down('stopped') } }), stops()];
+    expect((await run({ steps }, accepted)).failure?.kind).toBe(kind);
+    expect(cluster.happened.includes('stops')).toBe(kind === undefined);
+  });
+});
+
+describe('a failure', () => {
+  const fails = (error: unknown) => step('fails', 'changesHost', { run: fail(error) });
+  const wayOn = advice('Run it again.', { kind: 'applyPlan', cluster: 'orders' });
+
+  it('says what was done last and how to go on, on the hosts and in the audit log too', async () => {
+    const first = [step('a', 'none', { done: 'One is done.' }), step('b', 'none', { done: () => 'Two are done.' })];
+    const steps = [...first, step('c', 'none'), fails(failure('noQuorum')), step('d', 'none')];
+    const message = 'It is noQuorum. Two are done.';
+    expect((await run({ steps, wayOn, hash: 'abc' }, { why: 'old' })).failure).toMatchObject({
+      kind: 'noQuorum',
+      message,
+      nextStep: 'Look. Run it again.',
+      remedies: [{ kind: 'applyPlan' }],
+    });
+    expect(cluster.happened.join()).toBe(`a,b,c,locks,records ${message}`);
+    expect(parts.audit.list({ limit: 5 })).toMatchObject([
+      { title: 'Change orders', result: 'failed', outcome: message, why: 'old', plan: 'abc' },
+    ]);
+  });
+
+  it('stays as it is if the plan knows no way on', async () => {
+    const steps = [step('a', 'none', { done: 'One is done.' }), fails(failure('noQuorum'))];
+    expect((await run({ steps, wayOn: () => null })).failure?.message).toBe('It is noQuorum.');
+  });
+
+  it('claims nothing before anything was done', async () => {
+    expect((await run({ steps: [fails(failure('noQuorum'))], wayOn })).failure).toMatchObject({ nextStep: 'Look.' });
+  });
+
+  it('by a stop is unknown, with the way on', async () => {
+    const stops = step('a', 'none', {
+      done: 'One is done.',
+      run: (work) => void parts.operations.stop(work.run.operationId),
+    });
+    expect(await run({ steps: [stops, step('b', 'changesHost')], wayOn })).toMatchObject({
+      state: 'unknown',
+      failure: { kind: 'stoppedMidway', message: 'One is done.', nextStep: 'Run it again.' },
+    });
+  });
+
+  it("is the plan's to word, while the lock is still held", async () => {
+    const onFailure = () => (cluster.happened.push('cleans up'), failure('lockedByOther'));
+    await run({ steps: [fails(failure('noQuorum'))], onFailure });
+    expect(cluster.happened.join()).toBe('locks,cleans up,records It is lockedByOther.');
+  });
+
+  it('after the lock was lost names that', async () => {
+    loss = failure('lockLost');
+    expect((await run({ steps: [fails(failure('noQuorum'))] })).failure?.kind).toBe('lockLost');
+  });
+});
+
+it('an unknown outcome stays unknown in the audit log', async () => {
+  expect(await run({ outcome: () => ({ state: 'unknown', outcome: 'Perhaps.' }) })).toMatchObject({ state: 'unknown' });
+  expect(cluster.happened.at(-1)).toBe('records Perhaps.');
+  expect(parts.audit.list({ limit: 5 })).toMatchObject([{ result: 'unknown', outcome: 'Perhaps.' }]);
+});
+
+it('only the success of the change that ends a stored order clears it', async () => {
+  const orders: unknown[] = [];
+  const order = { command: 'restore' };
+  parts.store.cluster = () => ({ ...stored, order }) as unknown as StoredCluster;
+  parts.store.putCluster = (put) => void orders.push(put.order);
+  await run({ unfinished: 'judged' });
+  await run({ unfinished: 'ends', steps: [step('fails', 'changesHost', { run: fail(failure('noQuorum')) })] });
+  expect(orders).toEqual([]);
+  await run({ unfinished: 'ends' });
+  expect([orders, claims.at(-1)?.endsOrder]).toEqual([[undefined], true]);
+});
+
+it('a success that cannot be recorded on the hosts is a failure, and the plan is told', async () => {
+  const succeed = () => Promise.reject(failure('lockLost'));
+  parts = { ...parts, newClaim: (_, at) => ({ ...lockFor(at.run), succeed }) };
+  const ended = await run({ onUnrecorded: () => void cluster.happened.push('is told') });
+  expect(ended.failure?.kind).toBe('lockLost');
+  expect(cluster.happened).toContain('is told');
+});
+
+describe('a slow change', () => {
+  const slow: SlowChange<Part, null, RunnerContext> = {
+    ...change,
+    outline: () => change.plan({ steps: [step('checks', 'none')] }, null),
+    observe: async () => (cluster.happened.push('reads'), null),
+    row: { step: 'Read', detail: () => 'all disks' },
+  };
+  const runSlow = async (order: Part) =>
+    parts.operations.settled((await beginSlowChange(parts, slow, { order })).operationId);
+
+  it('reads its facts within its operation, before it takes the lock', async () => {
+    expect(await runSlow({})).toMatchObject({ state: 'succeeded', steps: [{ step: 'Read', detail: 'all disks' }] });
+    expect(cluster.happened.join()).toBe('checks,reads,locks,writes,records Done.');
+  });
+
+  it.each<[string, Part]>([
+    ['refused', { refusals: ['No.'] }],
+    ['consentOutdated', { obstacle: failure('consentOutdated') }],
+  ])('changes nothing if its plan says %s', async (kind, order) => {
+    expect((await runSlow(order)).failure?.kind).toBe(kind);
+    expect(cluster.happened.join()).toBe('checks,reads');
+  });
+});

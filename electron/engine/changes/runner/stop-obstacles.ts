@@ -1,0 +1,128 @@
+/** What the engine's own observations say against a planned stop of a node. Pure. */
+import type { Consent } from '../../../contract/consent.ts';
+import { wayWithout } from '../../hosts/registry/host-in-use.ts';
+import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
+import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
+import { isCutByFault, losses } from '../../monitoring/status/node-words.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { type Advice, advice, asNextStep, remediesOf } from '../../state/failures/pure/advice.ts';
+import { changesSince, consentOutdated, otherCluster, presentFacts } from './consent.ts';
+import { memberOf } from './follow.ts';
+
+export interface PlannedStop {
+  readonly nodeId: string;
+  readonly verb: 'stop' | 'restart' | 'kill';
+  readonly consent: Consent;
+  /** Member slots of the nodes whose hosts were found not to answer. */
+  readonly away?: readonly number[] | undefined;
+}
+
+/** True if the other voters are seen to be a quorum. */
+export function canSpare(status: ClusterStatus, nodeId: string): boolean {
+  const { memberSlot } = memberOf(status, nodeId);
+  return status.working.filter((slot) => slot !== memberSlot).length >= status.quorumSize;
+}
+
+/** True if the stop takes nothing from clients, who cannot write anyway. */
+export function isDownAnyway(status: ClusterStatus): boolean {
+  return status.leader === null || isServing(status) === false;
+}
+
+/** null: nothing speaks against it. */
+export function obstacleTo(stop: PlannedStop, status: ClusterStatus): FailureError | null {
+  const { nodeId, consent } = stop;
+  const other = otherCluster(consent, status);
+  if (other.length > 0) return consentOutdated(status, other, 'No further node was stopped.');
+  const { name, standing } = memberOf(status, nodeId);
+  if (consent.outage || standing !== 'voter') return null;
+  const outage = !canSpare(status, nodeId) && !isDownAnyway(status);
+  const changes = changesSince(consent, { ...presentFacts(status), outage }, status);
+  if (changes.length === 0) return besideMaintenance(stop, status, maintenanceOf(status)?.nodeId);
+  if (consent.serving.length === 0) return wouldLoseQuorum(stop, status);
+  return consentOutdated(status, changes, `${name} was not stopped.`);
+}
+
+/** True if waiting for more samples would not change the verdict. */
+export function isDecided(stop: PlannedStop, status: ClusterStatus): boolean {
+  const { nodeId, consent, away } = stop;
+  if (consent.outage || otherCluster(consent, status).length > 0) return true;
+  const { memberSlot, standing } = memberOf(status, nodeId);
+  if (standing !== 'voter') return true;
+  const lost = status.members.filter(
+    (one) => consent.serving.includes(one.nodeId) && !status.working.includes(one.memberSlot),
+  );
+  if (lost.length > 0) return lost.some((one) => one.fresh && staysOut(one));
+  return (
+    canSpare(status, nodeId) || status.leader === null || staysWithoutQuorum(status, { away, without: memberSlot })
+  );
+}
+
+/** True if waiting cannot bring a quorum of working nodes: too few voters, but for `without`, run or will start by themselves. */
+export function staysWithoutQuorum(
+  { members, voters, quorumSize }: ClusterStatus,
+  { away = [], without }: Pick<PlannedStop, 'away'> & { without?: number } = {},
+): boolean {
+  // The failure that follows says why each node is missing, so all hosts that answer must have reported.
+  if (members.some(({ fresh, memberSlot }) => !fresh && !away.includes(memberSlot))) return false;
+  const out = new Set([without, ...members.filter(staysOut).map(({ memberSlot }) => memberSlot)]);
+  return voters.filter((slot) => !out.has(slot)).length < quorumSize;
+}
+
+function staysOut({ service }: MemberStatus): boolean {
+  return service === null || ['stopped', 'failed'].includes(service.state);
+}
+
+/** A node in maintenance may go down at any moment, so the quorum must not need it, unless the preview warned of it. */
+export function besideMaintenance(
+  { nodeId, verb, consent }: PlannedStop,
+  status: ClusterStatus,
+  holderId: string | undefined,
+): FailureError | null {
+  const holder = status.members.find((one) => one.nodeId === holderId);
+  if (holder === undefined || holderId === consent.maintenance || !canSpare(status, nodeId)) return null;
+  const member = memberOf(status, nodeId);
+  const staying = status.working.filter((slot) => slot !== member.memberSlot && slot !== holder.memberSlot);
+  if (!status.working.includes(member.memberSlot) || staying.length >= status.quorumSize) return null;
+  const host = hostOf(status, holder);
+  return new FailureError({
+    kind: 'wouldLoseQuorum',
+    host: hostOf(status, member),
+    message: `To ${verb} ${member.name} now could stop writes. ${host} is in maintenance, and may go down at any moment.`,
+    nextStep: 'End the maintenance, then run this again.',
+    remedies: [{ kind: 'endMaintenance', host }],
+  });
+}
+
+function wouldLoseQuorum({ nodeId, verb }: PlannedStop, status: ClusterStatus): FailureError {
+  const member = memberOf(status, nodeId);
+  const out = status.members.filter((one) => !status.working.includes(one.memberSlot));
+  const isByFault = out.some((one) => one.pausedBy !== null || one.disabledBy.length > 0 || isCutByFault(one, status));
+  return new FailureError({
+    kind: 'wouldLoseQuorum',
+    host: hostOf(status, member),
+    message: `To ${verb} ${member.name} now would leave fewer than ${status.quorumSize} nodes working. ${losses(status).join(' ')}`,
+    ...(isByFault
+      ? asNextStep(healFirst(status))
+      : asNextStep(
+          { text: 'Bring back the nodes that do not work, then run this again.', ...remediesOf(nextStepsOf(status)) },
+          ...waysWithout(status, out),
+        )),
+  });
+}
+
+export function healFirst({ cluster }: ClusterStatus): Advice {
+  return advice('Heal the fault, then run this again.', { kind: 'healFaults', cluster: cluster.name });
+}
+
+/** Advice for hosts that do not answer and may never return. */
+function waysWithout(status: ClusterStatus, out: readonly MemberStatus[]): Advice[] {
+  return out
+    .filter(({ alive }) => alive === null)
+    .map((one) => wayWithout({ cluster: status.cluster.name, node: one.name, host: hostOf(status, one) }));
+}
+
+export function hostOf({ hosts }: ClusterStatus, { hostId }: MemberStatus): string {
+  return hosts.get(hostId)?.name ?? hostId;
+}

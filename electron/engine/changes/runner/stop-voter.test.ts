@@ -1,0 +1,103 @@
+/** When a stop needs the nodes' turn. `actions/stop-voter.test.ts` holds stops to their previews. */
+import { expect, it } from 'vitest';
+import { STOP_TURN_MS, type TurnResult } from '../../../../cluster-node/contract/maintenance.ts';
+import type { NodePort } from '../../monitoring/live/node-port.ts';
+import { type Example, nodeIdOf } from '../../monitoring/status/observed-example.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+import { down, ScriptedCluster } from '../actions/cluster-under-test.ts';
+import { consentOf } from './consent.ts';
+import { stopVoter } from './stop-voter.ts';
+
+const whole = { voters: 3 };
+const stopped = down('stopped');
+const withoutThird = { voters: 3, change: { 3: stopped } };
+const refusal = { kind: 'wouldLoseQuorum', reason: 'No.' } as const;
+
+/** Stops node-2. Returns the failure, or null. */
+function stop(port: NodePort, outage = false, serving: number[] = []) {
+  const consent = consentOf(port.status('c-00000001'), { outage, serving });
+  const planned = { nodeId: nodeIdOf(2), verb: 'stop', consent, signal: new AbortController().signal } as const;
+  return stopVoter(port, planned, async () => null).catch(failureOf);
+}
+
+function answering(answer: TurnResult, example: Example = whole): ScriptedCluster {
+  const cluster = new ScriptedCluster(example);
+  cluster.answer = () => answer;
+  return cluster;
+}
+
+const learning = { sample: { configuration: { configId: 2, voters: [1, 3, 4], learners: [2] } } };
+
+it.each<[string, Example]>([
+  ['a learner', { voters: 4, change: { 1: learning, 2: learning, 3: learning, 4: stopped } }],
+  ['a node of a cluster that is down anyway', { voters: 3, leader: 2, change: { 1: stopped, 3: stopped } }],
+])('stops %s without a turn or a wait', async (_, example) => {
+  const cluster = new ScriptedCluster(example);
+  expect([await stop(cluster), cluster.happened]).toEqual([null, []]);
+});
+
+it('asks for the turn although an outage is accepted, but does not depend on it', async () => {
+  const cluster = answering(refusal);
+  expect([await stop(cluster, true), cluster.happened]).toEqual([null, ['takeTurn']]);
+});
+
+it('goes on if the nodes are too few to take turns', async () => {
+  expect(await stop(answering({ kind: 'tooFewVoters', reason: '' }))).toBeNull();
+});
+
+it('stops a node that the others call idle only if it is not seen to work', async () => {
+  const restarting = { voters: 3, change: { 2: down('restarting') } };
+  const idle = { ...refusal, isIdle: true };
+  expect(await stop(answering(idle, restarting))).toBeNull();
+  expect(await stop(answering(idle))).toMatchObject({ kind: 'wouldLoseQuorum' });
+  expect(await stop(answering(refusal, restarting))).toMatchObject({ kind: 'wouldLoseQuorum' });
+});
+
+it('decides on new samples if no node can be asked', async () => {
+  const becoming = (next: Example) => {
+    const cluster = new ScriptedCluster(whole);
+    cluster.next = next;
+    return stop({ ...cluster, agents: { ...cluster.agents, call: () => Promise.reject(new Error('no answer')) } });
+  };
+  expect(await becoming(whole)).toBeNull();
+  expect(await becoming(withoutThird)).toMatchObject({ kind: 'wouldLoseQuorum' });
+});
+
+it('waits for new samples of all nodes while one is of an earlier release', async () => {
+  const upgraded = { sample: { guardsStops: true }, ageMs: -1 } as const;
+  const cluster = new ScriptedCluster({ voters: 3, change: { 1: upgraded } });
+  cluster.isOfEarlierRelease = true;
+  expect([await stop(cluster), cluster.happened]).toEqual([null, ['waits']]);
+});
+
+it('asks another node that works, and releases only its own turn', async () => {
+  const cluster = new ScriptedCluster({
+    voters: 5,
+    leader: 3,
+    change: { 1: { sample: { quorumConnected: false, believedLeader: 0 } } },
+  });
+  const requests: unknown[] = [];
+  const call = async (_hostId: string, _name: string, request: unknown) => (requests.push(request), cluster.answer());
+  await stop({ ...cluster, agents: { call } as NodePort['agents'] });
+  const about = { nodeId: nodeIdOf(3), forNodeId: nodeIdOf(2) };
+  expect(requests).toMatchObject([
+    { ...about, forMs: STOP_TURN_MS, isStop: true, allowsDegraded: true },
+    { ...about, turnId: 't', isForced: true },
+  ]);
+});
+
+it('names the way back to a quorum that can spare the node', async () => {
+  const waysOf = async (example: Example) =>
+    (await stop(new ScriptedCluster(example)))?.remedies?.map(({ kind }) => kind);
+  expect(await waysOf(withoutThird)).toEqual(['startNode']);
+  expect(await waysOf({ ...withoutThird, partition: [[1, 2], [3]] })).toEqual(['healFaults']);
+  expect(await waysOf({ voters: 3, change: { 3: { ageMs: 60_000 } } })).toContain('replaceNode');
+});
+
+it('stops a learner although a voter of the preview no longer serves', async () => {
+  const cluster = new ScriptedCluster({
+    voters: 4,
+    change: { 1: learning, 2: learning, 3: learning, 4: down('restarting') },
+  });
+  expect([await stop(cluster, false, [1, 3, 4]), cluster.happened]).toEqual([null, []]);
+});

@@ -1,0 +1,144 @@
+/**
+ * The one way of a planned stop, restart or kill: check the consent again, take the cluster's turn, stop, release the
+ * turn. The engine's observations are always a little old, so the nodes have the last word: they grant the turn only
+ * while the other voters are a quorum, and to one node at a time.
+ */
+import { STOP_TURN_MS, TURN_CALL_MS, type TurnRefusal } from '../../../../cluster-node/contract/maintenance.ts';
+import type { NodePort } from '../../monitoring/live/node-port.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+import { askForTurn } from './ask-for-turn.ts';
+import { needsEveryVoter } from './consent.ts';
+import { follow, memberOf } from './follow.ts';
+import {
+  besideMaintenance,
+  canSpare,
+  hostOf,
+  isDecided,
+  obstacleTo,
+  type PlannedStop,
+  staysWithoutQuorum,
+} from './stop-obstacles.ts';
+import { followWork, WorkWatch } from './work-watch.ts';
+
+export type Stopping = PlannedStop & { readonly signal: AbortSignal };
+
+/** Outlasts the turn of a console that was killed. */
+const FREE_WITHIN_MS = STOP_TURN_MS + 5000;
+const ASK_AGAIN_MS = 250;
+const LATE_ANSWERS = 3;
+
+/**
+ * Runs `work`, which must stop the node first and may then wait until it is back. Throws FailureError
+ * `consentOutdated`, `wouldLoseQuorum` and `busy` without running it.
+ */
+export async function stopVoter<T>(port: NodePort, stop: Stopping, work: () => Promise<T>): Promise<T> {
+  const turnId = await admit(port, stop);
+  try {
+    return await work();
+  } finally {
+    if (turnId !== undefined) await release(port, stop, turnId);
+  }
+}
+
+/** The engine's part of the check. Call it before work that only a stop would need, such as a hand-over. */
+export async function checkStop(port: NodePort, stop: Stopping): Promise<ClusterStatus> {
+  const { clusterId } = stop.consent;
+  const wait = { clusterId, timeoutMs: limitMs.election, signal: stop.signal };
+  const status = (await followWork(port, wait, (now) => (isDecided(stop, now) ? now : null))) ?? port.status(clusterId);
+  const obstacle = obstacleTo(stop, status);
+  if (obstacle !== null) throw obstacle;
+  return status;
+}
+
+/** Returns the id of the turn to release afterwards, if there is one. */
+async function admit(port: NodePort, stop: Stopping): Promise<string | undefined> {
+  const { nodeId, consent, signal } = stop;
+  const { clusterId } = consent;
+  const watch = new WorkWatch(port.status(clusterId));
+  let sinceUnixMs = port.clock();
+  for (let lateAnswers = 0; ; ) {
+    const status = await checkStop(port, stop);
+    const { standing, memberSlot } = memberOf(status, nodeId);
+    if (standing !== 'voter' || needsEveryVoter(status) || staysWithoutQuorum(status)) return undefined;
+    if (consent.outage && !canSpare(status, nodeId)) return undefined;
+    if (!hasTurns(status)) return checkOnNews(port, stop);
+    const askedAtUnixMs = port.clock();
+    const result = await ask(status, nodeId, (asked) =>
+      port.agents.call(asked.hostId, 'takeTurn', {
+        ...about(asked, nodeId),
+        forMs: STOP_TURN_MS,
+        allowsDegraded: true,
+        isStop: true,
+      }),
+    );
+    if (result.kind === 'done') {
+      // A console that was suspended meanwhile may no longer have it.
+      const isLate = port.clock() - askedAtUnixMs > STOP_TURN_MS / 2 && !consent.outage;
+      // A node in maintenance keeps its turn.
+      if (!isLate) return result.isChanged ? result.turnId : undefined;
+      if (++lateAnswers < LATE_ANSWERS) continue;
+      throw refusedByNodes(stop, status, { kind: 'noAnswer', reason: 'Their answers take too long to rely on.' });
+    }
+    if (consent.outage || result.kind === 'tooFewVoters') return undefined;
+    if (result.kind === 'noAnswer') return checkOnNews(port, stop);
+    if (result.inMaintenance !== undefined) {
+      const obstacle = besideMaintenance(stop, status, result.inMaintenance);
+      if (obstacle !== null) throw obstacle;
+      return undefined;
+    }
+    // Nodes and engine agree that the stop takes nothing from the cluster.
+    if (result.isIdle && (status.leader === null || !status.working.includes(memberSlot))) return undefined;
+    if (watch.hasProgressed(status)) sinceUnixMs = port.clock();
+    const patienceMs = result.kind === 'held' ? FREE_WITHIN_MS : limitMs.election;
+    if (port.clock() - sinceUnixMs >= patienceMs) throw refusedByNodes(stop, await checkStop(port, stop), result);
+    await follow(port, { clusterId, timeoutMs: ASK_AGAIN_MS, signal }, () => null);
+  }
+}
+
+/** Nodes of earlier releases would take the turn of a stop for maintenance, or not answer at all. */
+function hasTurns({ members }: ClusterStatus): boolean {
+  return members.every(({ sample }) => sample === null || sample.guardsStops === true);
+}
+
+/** Where the nodes cannot be asked, samples that were taken from now on decide. */
+async function checkOnNews(port: NodePort, stop: Stopping): Promise<undefined> {
+  const { consent, signal } = stop;
+  if (consent.outage) return;
+  const sinceUnixMs = port.clock();
+  const isNews = ({ fresh, observation }: MemberStatus) => !fresh || (observation?.observedAtUnixMs ?? 0) > sinceUnixMs;
+  const wait = { clusterId: consent.clusterId, timeoutMs: limitMs.reports, signal };
+  await follow(port, wait, ({ members }) => members.every(isNews) || null);
+  await checkStop(port, stop);
+}
+
+/** If this fails, the turn ends by itself. */
+async function release(port: NodePort, { nodeId, consent }: Stopping, turnId: string): Promise<void> {
+  await ask(port.status(consent.clusterId), nodeId, (asked) =>
+    port.agents.call(asked.hostId, 'releaseTurn', { ...about(asked, nodeId), isForced: true, turnId }),
+  );
+}
+
+/** A node that does not answer would only let the call time out. */
+function ask(status: ClusterStatus, nodeId: string, call: Parameters<typeof askForTurn>[1]) {
+  const members = status.members.filter(({ alive }) => alive);
+  return askForTurn({ ...status, members }, call, (one) => one.nodeId !== nodeId);
+}
+
+function about(asked: MemberStatus, forNodeId: string) {
+  return { nodeId: asked.nodeId, forNodeId, timeoutMs: TURN_CALL_MS } as const;
+}
+
+function refusedByNodes({ nodeId, verb }: PlannedStop, status: ClusterStatus, refusal: TurnRefusal): FailureError {
+  const member = memberOf(status, nodeId);
+  const isHeld = refusal.kind === 'held';
+  return new FailureError({
+    kind: isHeld ? 'busy' : 'wouldLoseQuorum',
+    host: hostOf(status, member),
+    message: `The nodes do not allow to ${verb} ${member.name} now. ${refusal.reason}`,
+    nextStep: `${isHeld ? 'Wait until that has ended' : 'Bring back the nodes that do not work'}, then run this again.`,
+    remedies: [{ kind: 'showStatus', cluster: status.cluster.name }],
+  });
+}

@@ -1,0 +1,152 @@
+/** Waits for nodes as long as they advance: while they start, fetch or load a snapshot, or catch up. */
+import type { NodeWork } from '../../../../cluster-node/contract/node-work.ts';
+import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import { isSilent, type MemberStatus } from '../../monitoring/status/member-status.ts';
+import type { Wait } from '../../monitoring/telemetry/observations.ts';
+import { limitMs } from '../../state/failures/limits.ts';
+import type { StepReport } from '../../state/operations/operations.ts';
+import { transferReport } from '../../state/operations/transfer.ts';
+import { type Followed, follow, headNow } from './follow.ts';
+
+/** A node that begins more snapshots than this in one wait is going in circles. */
+const MOST_SNAPSHOTS = 5;
+/** A node that does not answer counts as alive for this long after its CPU time has grown. */
+const COMPUTES_FOR_MS = 5000;
+
+const doing: Record<NodeWork['kind'], string> = {
+  compute: 'does not answer',
+  check: 'verifies the backup',
+  import: 'reads the backup',
+  write: 'writes its first snapshot',
+  fetch: 'fetches a snapshot',
+  load: 'loads a snapshot',
+  replay: 'executes its log',
+};
+
+export interface Watched {
+  /** Default: all members. */
+  readonly nodeId?: string;
+  /** Decided slots are progress up to this one. Default: the highest at the beginning. */
+  readonly head?: number;
+  readonly report?: StepReport | undefined;
+}
+
+/** Like `follow`, but the timeout counts from the last progress of a node. */
+export function followWork<T>(port: Followed, wait: Wait & Watched, probe: (status: ClusterStatus) => T | null) {
+  let last = port.status(wait.clusterId);
+  const watch = new WorkWatch(last, wait);
+  // Without observations, the last one must not stretch the wait.
+  let heardAtMs = performance.now();
+  const isSlow = () => watch.isSlow && performance.now() - heardAtMs < limitMs.reports;
+  return follow(port, { ...wait, isSlow, hasProgressed: () => watch.hasProgressed(last) }, (status) => {
+    heardAtMs = performance.now();
+    return probe((last = status));
+  });
+}
+
+export class WorkWatch {
+  /** A node is at work but cannot tell how far it is: it only computes, or its release reports no progress. */
+  isSlow = false;
+  readonly #watched: Watched;
+  readonly #head: number;
+  /** The highest figure of each piece of work. A node that crashes and begins again does not pass it. */
+  readonly #marks = new Map<string, number>();
+  #computedAtUnixMs = -Infinity;
+  readonly #snapshots = new Set<number>();
+  #shown: { readonly key: string; readonly tell: ReturnType<typeof transferReport> } | null = null;
+
+  constructor(first: ClusterStatus, watched: Watched = {}) {
+    this.#watched = watched;
+    this.#head = watched.head ?? headNow(first);
+    this.hasProgressed(first);
+  }
+
+  /** Since the last call. */
+  hasProgressed({ members: all, nowUnixMs }: ClusterStatus): boolean {
+    const members = all.filter(({ nodeId }) => nodeId === (this.#watched.nodeId ?? nodeId));
+    if (members.filter((member) => this.#hasComputed(member)).length > 0) this.#computedAtUnixMs = nowUnixMs;
+    this.isSlow =
+      members.some(isOlderAtWork) ||
+      members.some(
+        (one) => isTooBusyToTell(one) && nowUnixMs - (one.observation?.observedAtUnixMs ?? 0) < limitMs.start,
+      ) ||
+      nowUnixMs - this.#computedAtUnixMs < COMPUTES_FOR_MS;
+    this.#show(members);
+    return members.flatMap((member) => [this.#hasDecided(member), this.#hasWorked(member)]).includes(true);
+  }
+
+  #hasDecided({ nodeId, sample }: MemberStatus): boolean {
+    return sample !== null && this.#passes(nodeId, Math.min(sample.decidedUpTo, this.#head));
+  }
+
+  #hasWorked(member: MemberStatus): boolean {
+    const work = workOf(member);
+    if (!work || work.kind === 'compute') return false;
+    if (work.slot !== undefined && this.#snapshots.add(work.slot).size > MOST_SNAPSHOTS) return false;
+    return this.#passes(keyOf(member, work), work.done);
+  }
+
+  #hasComputed(member: MemberStatus): boolean {
+    // A late sample counts too.
+    const work = member.observation?.service.work;
+    if (work?.kind !== 'compute') return false;
+    const isFirst = !this.#marks.has(keyOf(member, work));
+    return this.#passes(keyOf(member, work), work.done) && !isFirst;
+  }
+
+  #passes(key: string, figure: number): boolean {
+    if (figure <= (this.#marks.get(key) ?? -1)) return false;
+    this.#marks.set(key, figure);
+    return true;
+  }
+
+  #show(members: readonly MemberStatus[]): void {
+    const { report } = this.#watched;
+    if (report === undefined) return;
+    const member = members.find((one) => hasBytes(workOf(one))) ?? members.find((one) => sayWork(one) !== null);
+    if (member === undefined) return this.#showSlots(members, report);
+    const work = workOf(member);
+    if (!work || !hasBytes(work)) return report.progress(0, `${member.name} ${sayWork(member)}`);
+    const progress: StepReport['progress'] = (ratio, figures) =>
+      report.progress(ratio, `${member.name} ${doing[work.kind]}: ${figures}`);
+    const key = keyOf(member, work);
+    if (this.#shown?.key !== key) this.#shown = { key, tell: transferReport({ progress }) };
+    const isAbout = work.kind === 'import' || work.kind === 'write' || work.done > (work.total ?? 0);
+    this.#shown.tell({ sentBytes: work.done, totalBytes: work.total, isAbout });
+  }
+
+  #showSlots(members: readonly MemberStatus[], report: StepReport): void {
+    const behind = members.find(({ sample }) => sample !== null && sample.decidedUpTo < this.#head);
+    const decided = behind?.sample?.decidedUpTo ?? 0;
+    report.progress(
+      0,
+      behind ? `${behind.name} has decided ${decided} of ${this.#head} slots` : 'waiting for the nodes',
+    );
+  }
+}
+
+/** Continues a sentence that begins with the node. null: it is not known to do long work. */
+export function sayWork(member: MemberStatus): string | null {
+  if (isOlderAtWork(member)) return 'runs an earlier release, which reports no progress, so it gets more time';
+  const work = workOf(member);
+  if (!work || work.kind === 'compute') return null;
+  const [done, total] = [work.done, work.total].map((one) => (one !== null && hasBytes(work) ? formatBytes(one) : one));
+  return `${doing[work.kind]} (${done}${total === null ? '' : ` of ${total}`}${hasBytes(work) ? '' : ' slots'})`;
+}
+
+const workOf = ({ sample, service }: MemberStatus) => (sample ?? service)?.work;
+const keyOf = ({ nodeId }: MemberStatus, { kind, slot }: NodeWork) => `${nodeId} ${kind} ${slot}`;
+const hasBytes = (work: NodeWork | null | undefined) => !!work && work.kind !== 'compute' && work.kind !== 'replay';
+
+/** Its host reports, but is so short of CPU that neither node nor service manager answers in time. */
+export function isTooBusyToTell({ observation }: MemberStatus): boolean {
+  return observation?.isHostBusy === true && observation.sample === null && observation.service.state === 'unknown';
+}
+
+function isOlderAtWork(member: MemberStatus): boolean {
+  const { sample, service } = member;
+  if (workOf(member) !== undefined) return false;
+  if (sample !== null) return sample.votes && sample.quorumConnected && sample.behind !== null;
+  return service?.state === 'running' && service.reason !== null && service.restarts === 0 && !isSilent(member);
+}

@@ -1,0 +1,216 @@
+/**
+ * Manages the lab as part of the fleet ("Try it on this computer"): starts hosts, creates a cluster on them, and
+ * removes everything. Each is one operation. Synod creates the keys of these hosts itself. So they have their own
+ * known_hosts file, which is not used for other hosts.
+ */
+import { existsSync } from 'node:fs';
+import type { z } from 'zod';
+import type { labStatusSchema } from '../../../contract/lab.ts';
+import type { Operation } from '../../../contract/model.ts';
+import { type LabStatus, labDown, labStatus, labUp } from '../../hosts/lab/lab.ts';
+import type { LabState } from '../../hosts/lab/lab-state.ts';
+import { labResidue, type ResidueScope, settledResidue } from '../../hosts/lab/residue.ts';
+import { hostObstacle } from '../../state/computer/system.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import type { OperationRun } from '../../state/operations/operations.ts';
+import type { StoredHost } from '../../state/store/records.ts';
+import { create } from '../clusters/new-cluster.ts';
+import { apply } from '../clusters/provisioning.ts';
+import { destroy } from '../install/cluster/removal.ts';
+import { type ProvisioningParts, WHOLE } from '../install/cluster/rollout.ts';
+import { forgetLeftIn } from '../members/returned-host.ts';
+import { refuseWorkOn } from '../runner/conflicts.ts';
+import { resultOf, runChange } from '../runner/runner.ts';
+import { placesOf } from './lab-scope.ts';
+
+const CLUSTER_NAME = 'demo';
+const LAB_CLUSTER = { peerPort: null, clientPort: null, place: 'home', dataFolders: {} } as const;
+
+export interface LabParts extends ProvisioningParts {
+  /** The lab's folder. */
+  readonly root: string;
+}
+
+export async function viewLab(parts: LabParts): Promise<z.infer<typeof labStatusSchema>> {
+  if (hostObstacle !== null) return { running: false, hosts: [], residue: [], obstacle: hostObstacle };
+  const { root, store } = parts;
+  const { running, state } = await labStatus(root);
+  const residue = running ? [] : await labResidue(root, { hosts: state?.hosts ?? [], ports: placesOf(store) });
+  return {
+    running,
+    hosts: (state?.hosts ?? []).map((host) => ({
+      name: host.name,
+      address: host.address,
+      port: host.sshPort,
+      running,
+      home: host.home,
+    })),
+    residue: residue.map((left) => `${left.kind} ${left.what}`),
+  };
+}
+
+/** Throws FailureError `noLab` on other systems than Linux, and `busy` while an operation runs on the lab or its clusters. */
+function refuseUnlessReady(parts: LabParts): void {
+  if (hostObstacle !== null) throw new FailureError({ kind: 'noLab', ...hostObstacle });
+  const ofLab = parts.store.listClusters().flatMap((one) => (one.origin === 'lab' ? one.clusterId : []));
+  refuseWorkOn(parts.operations, ofLab, ['labUp', 'labDown']);
+}
+
+export function beginLabUp(parts: LabParts, hosts: number): Operation {
+  refuseUnlessReady(parts);
+  const title = `Start ${hosts} hosts on this computer`;
+  return parts.operations.begin({ kind: 'labUp', title }, async (run) => {
+    const added = await bringUp(parts, hosts, run);
+    return `${added.length} hosts run on this computer.`;
+  });
+}
+
+/** Starts hosts and creates a cluster on them. If the lab already has a cluster, provisions that one again. */
+export function beginTrial(parts: LabParts, nodes: number): Operation {
+  refuseUnlessReady(parts);
+  const title = `Try it on this computer with ${nodes} ${nodes === 1 ? 'node' : 'nodes'}`;
+  return parts.operations.begin({ kind: 'labUp', title }, async (run) => {
+    const hosts = await bringUp(parts, nodes, run);
+    const existing = parts.store.listClusters().find((one) => one.origin === 'lab' && one.lifecycle !== 'destroying');
+    const hostIds = hosts.slice(0, nodes).map((host) => host.hostId);
+    if (existing === undefined)
+      return runChange(parts, create, { order: { ...LAB_CLUSTER, name: freeName(parts), hostIds }, run });
+    run.concerns(existing.clusterId);
+    return runChange(parts, apply, { order: { clusterId: existing.clusterId }, run });
+  });
+}
+
+function freeName(parts: LabParts): string {
+  const taken = new Set(parts.store.listClusters().map((cluster) => cluster.name));
+  let name = CLUSTER_NAME;
+  for (let number = 2; taken.has(name); number++) name = `${CLUSTER_NAME}-${number}`;
+  return name;
+}
+
+async function bringUp(parts: LabParts, count: number, run: OperationRun): Promise<StoredHost[]> {
+  const { root, resources } = parts;
+  const script = resources.labServerPath;
+  if (script === null || !existsSync(script))
+    throw new FailureError({
+      kind: 'noLab',
+      message: 'Hosts on this computer are not available: the program that runs them is missing.',
+      nextStep: 'Add hosts of your own.',
+    });
+  run.announce([
+    { ...WHOLE, step: 'Start hosts' },
+    { ...WHOLE, step: 'Add hosts' },
+  ]);
+  let state: LabState | null = null;
+  await run.step({ ...WHOLE, step: 'Start hosts' }, async () => {
+    const before = await labStatus(root);
+    state = await labUp({ root, hosts: count, server: { execPath: resources.nodeExecutable, script } });
+    const isUnchanged = before.running && before.state?.hosts.length === state.hosts.length;
+    return { state: isUnchanged ? 'unchanged' : 'succeeded', detail: `${state.hosts.length} SSH servers` };
+  });
+  const made = state as LabState | null;
+  if (made === null) throw new Error('the lab gave no state');
+  let hosts: StoredHost[] = [];
+  await run.step({ ...WHOLE, step: 'Add hosts' }, async () => {
+    hosts = await Promise.all(made.hosts.map((host) => addHost(parts, made, host)));
+    return { state: 'succeeded', detail: hosts.map((host) => host.name).join(', ') };
+  });
+  return hosts;
+}
+
+/** Adds the host to the fleet, or updates its port, which may change when a lab is started again. */
+async function addHost(
+  { store, hosts }: LabParts,
+  lab: LabState,
+  host: LabState['hosts'][number],
+): Promise<StoredHost> {
+  const known = store.listHosts().find((one) => one.origin === 'lab' && one.name === host.name);
+  const address = {
+    name: host.name,
+    address: host.address,
+    port: host.sshPort,
+    user: lab.user,
+    auth: { kind: 'key' as const, path: lab.clientKeyPath },
+  };
+  const isSame = known?.port === address.port && known.address === address.address;
+  if (known && !isSame) await hosts.move(known.hostId, address);
+  const hostId = known?.hostId ?? (await hosts.add(address, 'lab')).hostId;
+  if (isSame) await hosts.connection(hostId);
+  const { reachability } = hosts.view(hostId);
+  if (reachability.failure) throw new FailureError(reachability.failure);
+  return hosts.get(hostId);
+}
+
+export function beginLabDown(parts: LabParts): Operation {
+  refuseUnlessReady(parts);
+  const title = 'Remove the hosts on this computer';
+  return parts.operations.begin({ kind: 'labDown', title }, (run) => takeDown(parts, run));
+}
+
+async function takeDown(parts: LabParts, run: OperationRun): Promise<string> {
+  const { root, store } = parts;
+  const labHosts = store.listHosts().filter((host) => host.origin === 'lab');
+  const before = await statusBeforeDown(parts);
+  const scope: ResidueScope = { hosts: before.state?.hosts ?? [], ports: placesOf(store) };
+  if (before.running) await destroyClusters(parts, labHosts, run);
+  await run.step({ ...WHOLE, step: 'Remove hosts' }, async () => {
+    await Promise.all(labHosts.map((host) => parts.agents.detach(host.hostId)));
+    const { processesEnded } = await labDown(root);
+    forgetLeftIn(store, before.state?.root ?? root);
+    await forget(parts, labHosts);
+    return {
+      state: 'succeeded',
+      detail: `${processesEnded} ${processesEnded === 1 ? 'process' : 'processes'} ended`,
+    };
+  });
+  await run.step({ ...WHOLE, step: 'Verify' }, async () => {
+    const residue = await settledResidue(root, scope, run.signal);
+    if (residue.length === 0) return { state: 'succeeded', detail: 'nothing is left' };
+    throw new FailureError({
+      kind: 'residue',
+      message: `Still on this computer: ${residue.map((left) => `${left.kind} ${left.what}`).join('; ')}.`,
+      nextStep: 'Run it again. If anything is still left, remove it by hand.',
+    });
+  });
+  return 'The hosts on this computer were removed, with everything on them.';
+}
+
+/** The lab can be removed even if lab.json is damaged. */
+async function statusBeforeDown(parts: LabParts): Promise<Pick<LabStatus, 'running' | 'state'>> {
+  try {
+    return await labStatus(parts.root);
+  } catch (error) {
+    if (failureOf(error).kind !== 'labUnreadable') throw error;
+    return { running: false, state: null };
+  }
+}
+
+/** Destroys the clusters like on other hosts. If that fails, removing the hosts is enough. */
+async function destroyClusters(parts: LabParts, labHosts: readonly StoredHost[], run: OperationRun): Promise<void> {
+  const { store } = parts;
+  const ids = new Set(labHosts.flatMap((host) => store.listMembersOnHost(host.hostId).map((one) => one.clusterId)));
+  for (const clusterId of ids) {
+    const { name } = store.cluster(clusterId);
+    await run.step({ ...WHOLE, step: `Destroy ${name}` }, async () => {
+      try {
+        const outcome = await runChange(parts, destroy, { order: { clusterId }, confirmName: name, run });
+        return resultOf(outcome);
+      } catch (error) {
+        run.signal.throwIfAborted();
+        return { state: 'unknown', detail: failureOf(error).message };
+      }
+    });
+  }
+}
+
+/** Forgets the hosts, and clusters without members elsewhere. */
+async function forget({ store, hosts, keysOf }: LabParts, labHosts: readonly StoredHost[]): Promise<void> {
+  for (const host of labHosts) {
+    for (const member of store.listMembersOnHost(host.hostId)) {
+      store.removeMember(member.nodeId);
+      if (store.listMembers(member.clusterId).length > 0) continue;
+      store.removeCluster(member.clusterId);
+      await keysOf(member.clusterId).remove();
+    }
+    await hosts.remove(host.hostId);
+  }
+}

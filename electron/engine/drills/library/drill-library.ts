@@ -1,0 +1,70 @@
+/** The library: the drills that come with Synod, and those that operators saved. Functions throw FailureError. */
+import { type LibraryDrill, libraryDrillSchema } from '../../../contract/drills.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import type { FleetStore } from '../../state/store/store.ts';
+import { parseDrill } from '../file/drill-file.ts';
+import { Entries } from '../file/entries.ts';
+import { shippedDrills } from '../file/library.ts';
+
+const KIND = 'savedDrill';
+
+/** A later release may ship a drill under the name of a saved one. The saved one then takes its place. */
+export function listDrills(store: FleetStore): LibraryDrill[] {
+  const saved = store.listDocuments(KIND, libraryDrillSchema, Number.POSITIVE_INFINITY);
+  return [
+    ...shipped().filter(({ name }) => savedDrill(store, name) === null),
+    ...saved.toSorted((a, b) => a.name.localeCompare(b.name)),
+  ];
+}
+
+export function saveDrill(
+  store: FleetStore,
+  {
+    text,
+    source,
+    replace,
+    seen,
+  }: {
+    text: string;
+    source: string;
+    replace: boolean;
+    seen?: string | undefined;
+  },
+): LibraryDrill {
+  const { name, about } = parseDrill(text, source);
+  const before = listDrills(store).find((drill) => drill.name === name);
+  if (before && !before.isSaved)
+    Entries.ofFile(text, source).refuse('name', `${name} comes with Synod. Give your drill another name.`);
+  if (before && before.text !== text && before.text !== seen && !replace)
+    throw new FailureError({
+      kind: 'drillExists',
+      message: `Another drill is saved as ${name}.`,
+      nextStep: 'Give this one another name, or replace the saved one.',
+    });
+  const drill = { name, about, text, isSaved: true };
+  store.putDocument(KIND, name, drill);
+  return drill;
+}
+
+export function deleteDrill(store: FleetStore, name: string): LibraryDrill {
+  const drill = savedDrill(store, name);
+  if (drill === null)
+    throw new FailureError({
+      kind: 'notFound',
+      message: `There is no saved drill "${name}".`,
+      nextStep: 'List the drills. Those that come with Synod cannot be deleted.',
+    });
+  store.removeDocument(KIND, name);
+  return drill;
+}
+
+function savedDrill(store: FleetStore, name: string): LibraryDrill | null {
+  return store.getDocument(KIND, name, libraryDrillSchema);
+}
+
+export function shipped(): LibraryDrill[] {
+  return shippedDrills.map((text) => {
+    const { name, about } = parseDrill(text, 'a shipped drill');
+    return { name, about, text, isSaved: false };
+  });
+}

@@ -1,0 +1,299 @@
+/** The drills of a console: checks, runs and simulates them. Methods throw FailureError `drillInvalid` and `notFound`. */
+import { homedir } from 'node:os';
+import type {
+  DrillOrder,
+  DrillPreview,
+  GivenDrill,
+  Latencies,
+  LiveDrill,
+  Prediction,
+  SimulationOrder,
+} from '../../../contract/drills.ts';
+import type { FailureKind } from '../../../contract/failure-kinds.ts';
+import type { Operation } from '../../../contract/model.ts';
+import { whole } from '../../changes/actions/node-service.ts';
+import type { ProvisioningParts } from '../../changes/install/cluster/rollout.ts';
+import { beginMembersChange } from '../../changes/members/members.ts';
+import type { Outcome } from '../../changes/runner/change.ts';
+import { conflictRefusals } from '../../changes/runner/conflicts.ts';
+import { prometheusUrl } from '../../monitoring/telemetry/history-answers.ts';
+import { holderOf, loginHere } from '../../state/audit/this-console.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import type { OperationRun } from '../../state/operations/operations.ts';
+import { Application } from '../application/application.ts';
+import { type AskParts, ask } from '../application/ask.ts';
+import type { Question } from '../file/app-probes.ts';
+import { type Drill, parseDrill } from '../file/drill-file.ts';
+import { judgeAll } from '../file/expectations.ts';
+import { Probe, type ProbedNode } from '../probe/probe.ts';
+import { probeCharts, writesChart } from '../report/charts.ts';
+import { keepReport } from '../report/reports.ts';
+import { changeOf } from '../run/change-members.ts';
+import { ClusterWatch } from '../run/cluster-watch.ts';
+import { diskReader } from '../run/disk-reading.ts';
+import { DiskWatch } from '../run/disk-watch.ts';
+import { Doubts } from '../run/doubts.ts';
+import { ForeignHeals } from '../run/foreign-heals.ts';
+import { OwnFaults } from '../run/own-faults.ts';
+import { runDrill } from '../run/run-drill.ts';
+import { type DrillPort, type Running, waitUntil } from '../run/running.ts';
+import { previewOf } from './preview.ts';
+import { defaultModel, modelOf, predict, predictAll, type SimulatorRequest } from './simulator.ts';
+
+/** A closing engine keeps its connections a little longer than this. */
+const PARTING_MS = 1500;
+/** A host that does not answer holds up a closing engine for this long. */
+const HEALING_MS = 10_000;
+const FAILURE_KINDS = { fail: 'drillFailed', aborted: 'drillAborted', notInjected: 'drillNotInjected' } as const;
+
+type DrillsOptions = ProvisioningParts & Pick<DrillPort, 'faults'>;
+
+export class Drills {
+  readonly #options: DrillsOptions;
+  readonly #port: DrillPort;
+  readonly #running = new Map<string, Running>();
+  readonly #closed = new AbortController();
+
+  constructor(options: DrillsOptions) {
+    this.#options = options;
+    this.#port = {
+      ...options,
+      changeMembers: (request) => beginMembersChange(options, request),
+      probedNodes: (clusterId) => this.#probedNodes(clusterId),
+      abandon: () => {
+        throw new Error('no step of a drill abandons a change');
+      },
+      disarm: () => {
+        throw new Error('a drill disarms no alarm');
+      },
+      abandonOrder: () => {
+        throw new Error('no step of a drill abandons a change');
+      },
+    };
+  }
+
+  /** The engine closes, and has stopped the operations. Waits for their healing, but not for the recovery. */
+  async close(): Promise<void> {
+    const isHealed = () => [...this.#running.values()].every(({ watch }) => watch.heldFaults.length === 0);
+    await waitUntil(isHealed, AbortSignal.timeout(HEALING_MS)).catch(() => undefined);
+    setTimeout(() => this.#closed.abort(), PARTING_MS).unref();
+  }
+
+  check(given: GivenDrill): DrillPreview {
+    const { clusterId, seed, latencies = this.#measure(clusterId) } = given;
+    const { nodes, store, operations } = this.#options;
+    const preview = previewOf(this.#parse({ ...given, latencies }), {
+      status: nodes.status(clusterId),
+      seed,
+      hosts: store.listHosts(),
+      flawOfProbe: (question) => this.#flawOf(question),
+      flawOf: (move) => {
+        const change = changeOf(store, clusterId, move);
+        return typeof change === 'string' ? change : null;
+      },
+    });
+    const refusals = conflictRefusals(operations, { cluster: store.cluster(clusterId) });
+    return { ...preview, latencies, ...(refusals.length > 0 && { refusals }) };
+  }
+
+  /** Also throws FailureError `notSimulated`. */
+  simulate({ text, source, seed, on, latencies: given }: SimulationOrder, signal?: AbortSignal): Promise<Prediction> {
+    const { nodes, store } = this.#options;
+    parseDrill(text, source);
+    const model = 'nodes' in on ? defaultModel(on.nodes) : modelOf(nodes.status(on.clusterId), store.listHosts());
+    const latencies = 'nodes' in on ? undefined : (given ?? this.#measure(on.clusterId));
+    return predict(this.#options.resources, { text, seed, model, latencies }, this.#orClosed(signal));
+  }
+
+  /** Throws FailureError `notSimulated`. */
+  predictAll(requests: SimulatorRequest[], signal?: AbortSignal): Promise<Prediction[]> {
+    return predictAll(this.#options.resources, requests, this.#orClosed(signal));
+  }
+
+  #orClosed(signal?: AbortSignal): AbortSignal {
+    return AbortSignal.any([this.#closed.signal, ...(signal ? [signal] : [])]);
+  }
+
+  /** Also throws FailureError `refused`, `notAgreed`, `notConfirmed`, `commandsNotAllowed`, `noAuthorityKey`. */
+  async run(order: DrillOrder): Promise<Operation> {
+    const { operations, audit, store, refuseWhileHeld } = this.#options;
+    const { clusterId } = order;
+    const nodes = await this.#probedNodes(clusterId);
+    const preview = this.check(order);
+    refuseUnlessAllowed(preview, order, store.cluster(clusterId).name);
+    const spec = { kind: 'drillRun', title: `Drill ${preview.name}`, clusterId } as const;
+    const operation = operations.begin(spec, async (run) => {
+      await refuseWhileHeld(store.cluster(clusterId));
+      const running = this.#start(run.operationId, { ...order, latencies: preview.latencies }, nodes);
+      this.#running.set(run.operationId, running);
+      return this.#carryOut(running, run).finally(() => {
+        running.probe.close();
+        running.application.close();
+        running.disks.close();
+        this.#running.delete(run.operationId);
+      });
+    });
+    audit.explain(operation.operationId, order.why);
+    return operation;
+  }
+
+  findCommands(): Promise<void> {
+    return this.#options.faults.commands.search();
+  }
+
+  live(operationId: string): LiveDrill | null {
+    const running = this.#running.get(operationId);
+    if (running === undefined) return null;
+    const { drill, probe, watch } = running;
+    const figures = {
+      ...probe.log.figures(),
+      leaderChanges: watch.leaderChanges,
+      probes: running.application.figures(),
+    };
+    const { writes, errors, writeGapMs } = figures;
+    const expectations = judgeAll(
+      drill.expect.filter(({ isGuarantee }) => !isGuarantee),
+      figures,
+    );
+    const run = { figures, faults: [...watch.periods, ...probe.lock.periods] };
+    const charts = { chart: writesChart(run), probeCharts: probeCharts(run) };
+    return { writes, errors, writeGapMs, gapMs: probe.log.gapMs, expectations, ...charts };
+  }
+
+  #start(operationId: string, order: DrillOrder, nodes: readonly ProbedNode[]): Running {
+    const port = this.#port;
+    const drill = this.#parse(order);
+    const watch = new ClusterWatch(port, order.clusterId);
+    const prefix = `synod-drill/${holderOf(port.store)}/`;
+    const probe = new Probe({ ...drill, nodes, prefix, runId: operationId, seed: order.seed });
+    const foreignHeals = new ForeignHeals(port.faults, () => watch.status);
+    const parts: AskParts = {
+      folder: order.folder ?? homedir(),
+      prometheusUrl: prometheusUrl(this.#options),
+      connectTo: (host, signal) => this.#options.hosts.connection(this.#idOfHost(host) ?? host, signal),
+    };
+    const application = new Application(drill.probes, {
+      ask: (one, stopped) => ask(one, parts, stopped),
+      nowMs: () => probe.log.elapsedMs,
+    });
+    return {
+      port,
+      operationId,
+      order,
+      drill,
+      watch,
+      probe,
+      application,
+      foreignHeals,
+      doubts: new Doubts(port.faults),
+      ownFaults: new OwnFaults({ commands: port.faults.commands, store: port.store }),
+      disks: new DiskWatch(
+        {
+          ...diskReader(this.#options, this.#options.store.cluster(order.clusterId)),
+          glance: ({ hostId, nodeId }) => port.faults.agents.call(hostId, 'glance', { nodeId }),
+        },
+        () => watch.status,
+      ),
+    };
+  }
+
+  #parse({ text, source, clusterId, latencies }: GivenDrill): Drill {
+    return parseDrill(text, source, { ...modelOf(this.#options.nodes.status(clusterId)), ...latencies });
+  }
+
+  #measure(clusterId: string): Latencies {
+    const { nodes, agents } = this.#options;
+    const status = nodes.status(clusterId);
+    // A host's clock is known to within half of the round trip to it.
+    const roundTrips = status.members.map(({ hostId }) => 2 * (agents.clockDoubtMs(hostId) ?? 0));
+    const { syncMs, roundTripMs } = modelOf(status);
+    return { syncMs, roundTripMs, clientRoundTripMs: Math.max(0, ...roundTrips) };
+  }
+
+  #idOfHost(given: string): string | undefined {
+    return this.#options.store.listHosts().find(({ name, hostId }) => given === name || given === hostId)?.hostId;
+  }
+
+  #flawOf(question: Question): string | null {
+    if (question.kind === 'run' && question.host !== null && this.#idOfHost(question.host) === undefined)
+      return `there is no host "${question.host}"; add it to the fleet first`;
+    if (question.kind === 'promql' && (question.server ?? prometheusUrl(this.#options)) === null)
+      return 'this console has no Prometheus server; give its URL as "server"';
+    return null;
+  }
+
+  async #carryOut(running: Running, run: OperationRun): Promise<Outcome> {
+    const { operationId, order, drill, watch } = running;
+    const { text, seed, clusterId, why } = order;
+    const { status: before, startedAtUnixMs } = watch;
+    const outcome = await runDrill(running, run, this.#closed.signal);
+    keepReport(this.#options.store, {
+      ...outcome,
+      operationId,
+      drill: drill.name,
+      about: drill.about,
+      text,
+      seed,
+      cluster: before.cluster.name,
+      clusterId,
+      who: loginHere(),
+      why,
+      clientWays: running.probe.ways,
+      startedAtUnixMs,
+      endedAtUnixMs: this.#options.faults.clock(),
+      prediction: await this.#predictAfterwards(run, {
+        text,
+        seed,
+        latencies: order.latencies,
+        model: modelOf(before, this.#options.store.listHosts()),
+      }),
+    });
+    const { verdict, summary } = outcome;
+    if (verdict === 'pass') return summary;
+    if (verdict === 'unknown') return { state: 'unknown', outcome: summary };
+    throw new FailureError({
+      kind: FAILURE_KINDS[verdict],
+      message: summary,
+      nextStep: 'Read its report.',
+      remedies: [{ kind: 'showDrillReport', operationId }],
+    });
+  }
+
+  /** The simulator runs after the load, so that it takes no processor time from the clients. */
+  async #predictAfterwards(run: OperationRun, request: SimulatorRequest): Promise<Prediction | string> {
+    try {
+      const { prediction } = await run.step(whole('Simulate it for comparison'), async () => {
+        const prediction = await predict(this.#options.resources, request, run.signal);
+        return { state: 'succeeded', detail: null, prediction };
+      });
+      return prediction;
+    } catch (error) {
+      return run.signal.aborted ? 'The drill was stopped.' : failureOf(error).message;
+    }
+  }
+
+  async #probedNodes(clusterId: string): Promise<ProbedNode[]> {
+    const { store, keysOf } = this.#options;
+    const cluster = store.cluster(clusterId);
+    // Refuses without the authority's key, with the steps that bring it here.
+    await keysOf(clusterId).handOut(cluster.name);
+    const ways = await this.#options.ways.toPorts(cluster, store.listMembers(clusterId));
+    return ways.map((way) => ({ ...way, name: way.member.name }));
+  }
+}
+
+function refuseUnlessAllowed(
+  { refusals, remedies, stopsWrites, deletesData, commands = [], stepCommands = [] }: DrillPreview,
+  order: DrillOrder,
+  cluster: string,
+): void {
+  const refusal = (kind: FailureKind, message: string, next: string) =>
+    new FailureError({ kind, message, nextStep: `Nothing was done. ${next}`, remedies });
+  if (refusals.length > 0) throw refusal('refused', refusals.join(' '), 'Fix that, then run the drill again.');
+  if (commands.length + stepCommands.length > 0 && order.allowCommands !== true)
+    throw refusal('commandsNotAllowed', 'This drill runs commands.', 'Read them, then allow them.');
+  if (stopsWrites !== null && !order.mayStopWrites)
+    throw refusal('notAgreed', stopsWrites, 'Accept that writes stop, or change the drill.');
+  if (deletesData !== null && order.confirmName !== cluster)
+    throw refusal('notConfirmed', deletesData, `Type ${cluster} to confirm.`);
+}

@@ -1,0 +1,77 @@
+import { expect, it } from 'vitest';
+import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
+import { type Example, nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
+import { parseDrill } from '../file/drill-file.ts';
+import { shippedDrills } from '../file/library.ts';
+import { previewOf } from './preview.ts';
+
+const preview = (text: string, example: Example = { voters: 3 }) =>
+  previewOf(parseDrill(text, 'mine.yaml'), {
+    status: clusterStatusOf(observedExample(example)),
+    seed: 1,
+    flawOf: () => null,
+  });
+const drill = (...steps: string[]) => `name: mine\nsteps: [${steps.map((step) => `{${step}}`).join(', ')}]`;
+const KILL = 'kill: leader, for: 10 s';
+
+it('adds up faults that overlap', () => {
+  expect(preview(drill(KILL, 'wait: 9 s', KILL)).stopsWrites).toMatch(/^Step "3\. .* 1 of 3 voters/);
+  expect(preview(drill('isolate: node-2, for: 5 s', 'restart: node-3')).stopsWrites).toMatch(/^Step "2\. /);
+  expect(preview(drill(KILL, KILL), { voters: 5 }).stopsWrites).toBeNull();
+});
+
+it.each(['wait: 11 s', 'heal: all', 'until: healthy'])('knows that a fault is over after "%s"', (between) => {
+  expect(preview(drill(KILL, between, KILL)).stopsWrites).toBeNull();
+});
+
+it('says what each fault leaves of the quorum, and whether writes pause', () => {
+  const { effects } = preview(drill('isolate: follower, for: 20 s', 'wait: 1 s', KILL), { voters: 5 });
+  expect(effects?.map(({ text }) => text)).toEqual([
+    '4 of 5 voters keep working, and tolerate 1 further failure.',
+    'Writes pause until there is a new leader. 3 of 5 voters keep working, and tolerate no further failure.',
+  ]);
+});
+
+it('counts the outages that exist', () => {
+  expect(preview(drill(KILL), { voters: 3, change: { 3: { sample: false } } }).stopsWrites).toContain('stops writes');
+  expect(preview(drill(KILL), { voters: 3, change: { 3: { never: true } } }).stopsWrites).toContain('may stop writes');
+  expect(preview(drill(KILL), { voters: 3, partition: [[1, 2], [3]] }).stopsWrites).toContain('stops writes');
+});
+
+it('warns of a host in maintenance', () => {
+  const maintenance = { turnId: 't', nodeId: nodeIdOf(2), remainingMs: 600_000 };
+  const { warnings } = preview(drill(KILL), { voters: 3, change: { 1: { sample: { maintenance } } } });
+  expect(warnings.join()).toContain('is in maintenance');
+});
+
+it('refuses what cannot be done', () => {
+  expect(preview(drill('wait: 6 min')).refusals.join()).toContain('the budget is 5 min');
+  expect(preview(drill('kill: same, for: 2 s')).refusals.join()).toContain('"same" needs an earlier step');
+  expect(preview(drill('pause: all, for: 2 s')).refusals.join()).toContain('takes one node');
+});
+
+it('recommends starting the stopped nodes of a cluster without a quorum', () => {
+  const stopped = { service: { state: 'stopped', pid: null }, sample: false } as const;
+  expect(preview(drill(KILL), { voters: 3, change: { 2: stopped, 3: stopped } }).remedies).toMatchObject([
+    { kind: 'startNode', node: 'node-2' },
+    { kind: 'startNode', node: 'node-3' },
+  ]);
+});
+
+it.each([3, 5])('lets all shipped drills run on %i nodes, and only two take the quorum', (voters) => {
+  const previews = shippedDrills.map((text) => preview(text, { voters }));
+  expect(previews.flatMap(({ refusals }) => refusals)).toEqual([]);
+  expect(previews.filter(({ stopsWrites }) => stopsWrites).map(({ name }) => name)).toEqual([
+    'full-disks',
+    'power-cut',
+  ]);
+});
+
+it('adds up the nodes that shut clients out, and says where the steps act', () => {
+  const steps = ['cut clients: [node-1, node-2], for: 9 s', 'wait: 1 s', 'reset clients: node-3, for: 9 s'];
+  expect(preview(drill(...steps.slice(0, 2))).stopsWrites).toBeNull();
+  expect(preview(drill(...steps))).toMatchObject({
+    stopsWrites: expect.stringMatching(/^Step "3\. .*serve clients/),
+    layers: ['Steps 1 and 3 act inside the node.'],
+  });
+});

@@ -1,0 +1,220 @@
+/** What a drill would do to a cluster as it is now. Each step is checked again when its turn comes. */
+
+import { faultLayers, layerWords } from '../../../../cluster-node/contract/fault-description.ts';
+import { formatBytes, formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
+import type { DrillPreview } from '../../../contract/drills.ts';
+import { NO_CLIENT_SERVED, servesNoClient } from '../../changes/actions/faults/traffic.ts';
+import { kindOf } from '../../changes/actions/registry.ts';
+import { healthOf } from '../../monitoring/status/cluster-health.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import {
+  availabilityAt,
+  type Connectivity,
+  connectivityNow,
+  quorumFigures,
+} from '../../monitoring/status/connectivity.ts';
+import { maintenanceCautions } from '../../monitoring/status/maintenance.ts';
+import { holdingFaults } from '../../monitoring/status/observed-cluster.ts';
+import { waysBack } from '../../monitoring/status/ways-back.ts';
+import { type Advice, advice, joined, objections } from '../../state/failures/pure/advice.ts';
+import { counted } from '../../state/failures/pure/wording.ts';
+import type { Question } from '../file/app-probes.ts';
+import type { Drill } from '../file/drill-file.ts';
+import { lackOfRoom } from '../file/load.ts';
+import { type DrilledCluster, type FleetHosts, type MoveOf, Moves } from '../file/moves.ts';
+import { standInFor } from '../file/own-fault.ts';
+import { drilledOf } from '../run/running.ts';
+
+const TRIED_SEEDS = 32;
+
+interface Setting {
+  readonly status: ClusterStatus;
+  readonly seed: number;
+  readonly hosts?: FleetHosts;
+  /** Why this change of members is impossible. null: no reason is known. */
+  readonly flawOf: (move: MoveOf<'members'>) => string | null;
+  /** The same for a probe of the application. */
+  readonly flawOfProbe?: (question: Question) => string | null;
+}
+
+export function previewOf(drill: Drill, setting: Setting): DrillPreview {
+  const { status } = setting;
+  const { detail } = healthOf(status);
+  const hasQuorum = status.working.length >= status.quorumSize;
+  const { refusals, warnings, refusedLines } = hasQuorum
+    ? checkSteps(drill, setting)
+    : { refusals: [advice(detail, ...waysBack(status))], warnings: [], refusedLines: [] };
+  const deleting = drill.steps.find(({ verb }) => verb === 'remove' || verb === 'replace');
+  return {
+    name: drill.name,
+    about: drill.about,
+    steps: drill.steps.map(({ name }) => name),
+    expects: drill.expect.map(({ name, wanted }) => `${name}: ${wanted}`),
+    aborts: drill.aborts.map(({ text }) => text),
+    ...objections(refusals, [
+      ...(hasQuorum && status.working.length < status.voters.length ? [detail] : []),
+      ...holdingFaults(status.faults).map(({ title }) => `The drill's healing also ends ${title}.`),
+      ...maintenanceCautions(status).map(({ cause }) => cause),
+      ...warnings,
+      ...undosAtRisk(drill, setting),
+    ]),
+    refusedLines,
+    layers: layersIn(drill, setting),
+    ...(drill.load && {
+      load: `${drill.load.rate} requests a second, with values of ${formatBytes(drill.load.valueBytes)}`,
+    }),
+    probes: drill.probes.map(({ name, text }) => `${name}: ${text}`),
+    commands: drill.probes.flatMap(({ name, question }) =>
+      question.kind === 'run' ? { probe: name, host: question.host, command: question.command } : [],
+    ),
+    stepCommands: [...new Set(drill.steps.flatMap(({ command }) => command ?? []))],
+    ...(hasQuorum ? forecast(drill, setting) : { stopsWrites: null }),
+    deletesData: deleting ? `Step "${deleting.name}" deletes a node with its data.` : null,
+  };
+}
+
+/** A role may fall on any node by the time of its step, so this tries each leader and many seeds. */
+function undosAtRisk({ steps }: Drill, { status, hosts }: Setting): string[] {
+  if (!steps.some(({ command }) => command)) return [];
+  const drilled = drilledOf(status);
+  const lines = new Set<number>();
+  for (let seed = 0; seed < TRIED_SEEDS; seed++) {
+    const moves = new Moves(steps, seed, hosts);
+    const leader = drilled.nodes[seed % drilled.nodes.length]?.memberSlot ?? null;
+    for (const step of steps) {
+      const move = moves.of(step, { ...drilled, leader });
+      if (
+        typeof move !== 'string' &&
+        move.kind === 'command' &&
+        move.stops.some(({ hostId }) => hostId === move.hostId)
+      )
+        lines.add(step.line);
+    }
+  }
+  return [...lines].map(
+    (line) =>
+      `The command in line ${line} may stop the node of the host that holds its undo. If it cuts that host's power, nothing turns it on again: run it on a host without a node.`,
+  );
+}
+
+function layersIn({ steps }: Drill, { status, seed }: Setting): string[] {
+  const moves = new Moves(steps, seed);
+  const layers = steps.map((step) => {
+    const move = moves.of(step, drilledOf(status));
+    if (typeof move === 'string' || move.kind !== 'act') return undefined;
+    return kindOf(move.action).consequence(status, move.action).actsIn;
+  });
+  return faultLayers.flatMap((layer) => {
+    const numbers = layers.flatMap((one, at) => (one === layer ? String(at + 1) : []));
+    if (numbers.length === 0) return [];
+    return `${numbers.length === 1 ? `Step ${listed(numbers)} acts` : `Steps ${listed(numbers)} act`} ${layerWords[layer]}.`;
+  });
+}
+
+/** Tries each step by itself on the present cluster. */
+function checkSteps({ steps, probes, load, budgetMs }: Drill, { status, seed, hosts, flawOf, flawOfProbe }: Setting) {
+  const moves = new Moves(steps, seed, hosts);
+  const refusals: Advice[] = [];
+  const warnings: Advice[] = [];
+  const refusedLines: NonNullable<DrillPreview['refusedLines']> = [];
+  let hasOtherMembers = false;
+  let waitedMs = 0;
+  for (const [at, step] of steps.entries()) {
+    const move = moves.of(step, drilledOf(status));
+    const before = refusals.length;
+    const object = (flaw: Advice) => (hasOtherMembers ? warnings : refusals).push(joined([`Step ${at + 1}:`, flaw]));
+    if (typeof move === 'string') object(`${move}.`);
+    else if (move.kind === 'wait') waitedMs += move.ms;
+    else if (move.kind === 'act') kindOf(move.action).consequence(status, move.action).refusals.forEach(object);
+    else if (move.kind === 'members') {
+      const flaw = flawOf(move);
+      if (flaw !== null) refusals.push(`Step ${at + 1}: ${flaw}.`);
+      hasOtherMembers = true;
+    }
+    for (const message of objections(refusals.slice(before), []).refusals)
+      refusedLines.push({ line: step.line, message });
+  }
+  for (const { name, line, question } of probes) {
+    const flaw = flawOfProbe?.(question);
+    if (!flaw) continue;
+    const message = `Probe ${name}: ${flaw}.`;
+    refusals.push(message);
+    refusedLines.push({ line, message });
+  }
+  const lack =
+    load &&
+    lackOfRoom(
+      load,
+      status.members.flatMap(({ sample }) => sample?.store ?? []),
+    );
+  if (lack) refusals.push(lack);
+  if (waitedMs > budgetMs)
+    refusals.push(
+      `The steps wait for ${formatDuration(waitedMs)}, but the budget is ${formatDuration(budgetMs)}: set a longer "budget".`,
+    );
+  return { refusals, warnings, refusedLines };
+}
+
+/**
+ * Says what each fault leaves of the quorum, together with the outages that exist and the faults of earlier steps. Only `wait`
+ * counts as time, so faults overlap here at least as much as they will. The forecast ends where the number of voters changes.
+ */
+function forecast({ steps }: Drill, { status, seed, hosts }: Setting): Pick<DrillPreview, 'effects' | 'stopsWrites'> {
+  const effects: DrillPreview['effects'] = [];
+  const moves = new Moves(steps, seed, hosts);
+  const now = connectivityNow(status);
+  let held: { after: Connectivity; shutsOut: readonly number[]; untilMs: number }[] = [];
+  let atMs = 0;
+  const connectivity = () =>
+    held.filter(({ untilMs }) => untilMs > atMs).reduce((sum, { after }) => combined(sum, after, now), now);
+  for (const step of steps) {
+    const before = drilledIn(status, connectivity());
+    const move = moves.of(step, before);
+    if (typeof move === 'string') continue;
+    if (move.kind === 'members' && (move.leaves === null || move.comesOn === null)) break;
+    if (move.kind === 'wait') atMs += move.ms;
+    if (move.kind === 'heal' || (move.kind === 'until' && move.event === 'healthy')) held = [];
+    const action = move.kind === 'command' ? standInFor(move) : move.kind === 'act' ? move.action : null;
+    if (action === null) continue;
+    const { after, shutsOut = [] } = kindOf(action).consequence(status, action);
+    const then = combined(connectivity(), after, now);
+    const { writable, working, voters, size } = quorumFigures(then, status);
+    if (writable !== true)
+      return {
+        effects,
+        stopsWrites: `Step "${step.name}" ${writable === null ? 'may stop' : 'stops'} writes: ${working} of ${voters} voters would work together, ${size} are needed.`,
+      };
+    if ('ttlMs' in action) held.push({ after, shutsOut, untilMs: atMs + action.ttlMs });
+    const closed = held.flatMap((one) => (one.untilMs > atMs ? one.shutsOut : []));
+    if (servesNoClient(status, { after: connectivity(), shutsOut: closed }))
+      return { effects, stopsWrites: `Step "${step.name}" may stop writes: ${NO_CLIENT_SERVED}.` };
+    const movesLeader = action.kind === 'failover' || drilledIn(status, then).leader !== before.leader;
+    const tolerated = working > size ? counted(working - size, 'further failure') : 'no further failure';
+    const quorum = `${working} of ${voters} voters keep working, and tolerate ${tolerated}.`;
+    effects.push({
+      step: step.name,
+      text: movesLeader ? `Writes pause until there is a new leader. ${quorum}` : quorum,
+    });
+  }
+  return { effects, stopsWrites: null };
+}
+
+/** Adds to `sum` what an action changes between `now` and `after`. */
+function combined(sum: Connectivity, after: Connectivity, now: Connectivity): Connectivity {
+  return {
+    ...sum,
+    alive: sum.alive.filter((slot) => after.alive.includes(slot)),
+    unheard: [...sum.unheard, ...after.unheard.filter((slot) => sum.alive.includes(slot))],
+    cut: [...sum.cut, ...after.cut],
+    impairments: [...sum.impairments, ...after.impairments.slice(now.impairments.length)],
+  };
+}
+
+function drilledIn(status: ClusterStatus, connectivity: Connectivity): DrilledCluster {
+  const { leader, candidates } = availabilityAt(connectivity, status.quorumSize);
+  const drilled = drilledOf(status);
+  const nodes = drilled.nodes.map((member) =>
+    Object.assign({}, member, { alive: connectivity.alive.includes(member.memberSlot) }),
+  );
+  return { ...drilled, nodes, leader: leader ?? candidates[0] ?? null };
+}

@@ -1,0 +1,136 @@
+/**
+ * Runs a drill in the simulator. That is a program of its own, because it contains the node's protocol, which the engine
+ * does not link. It reads a request from standard input and prints a prediction, both as JSON.
+ */
+
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import * as z from 'zod';
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { latenciesSchema, MAX_SIMULATED_NODES, type Prediction, predictionSchema } from '../../../contract/drills.ts';
+import { type Labelled, labelsSchema } from '../../../contract/labels.ts';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import { holdingFaults } from '../../monitoring/status/observed-cluster.ts';
+import type { EngineResources } from '../../state/computer/resources.ts';
+import { FailureError, isAbort } from '../../state/failures/failure.ts';
+import { DEFAULT_PACE } from '../file/pace.ts';
+
+const TIMEOUT_MS = 5 * 60_000;
+const MAX_OUTPUT_BYTES = 16 * 1024 * 1024;
+
+const modelSchema = z.object({
+  voters: z
+    .array(z.object({ name: z.string(), isDown: z.boolean(), leads: z.boolean(), labels: labelsSchema.optional() }))
+    .min(1),
+  /** The labels that a new node gets, by the name and by the id of its host. */
+  hosts: z.array(z.object({ hostId: z.string(), name: z.string(), labels: labelsSchema.optional() })).optional(),
+  heartbeatMs: z.number().positive(),
+  electionTimeoutMs: z.number().positive(),
+  syncMs: z.number().positive(),
+  roundTripMs: z.number().positive(),
+  /** The voter that `leads` was chosen, so a drill's opening failover is left out. */
+  isLeaderChosen: z.boolean().optional(),
+  /** Properties of the real cluster that the model leaves out. */
+  leftOut: z.array(z.string()),
+});
+export type ClusterModel = z.infer<typeof modelSchema>;
+
+export const simulatorRequestSchema = z.object({
+  text: z.string(),
+  seed: z.number().int(),
+  model: modelSchema,
+  /** The limits follow from these. Default: from the model's. */
+  latencies: latenciesSchema.optional(),
+});
+export type SimulatorRequest = z.infer<typeof simulatorRequestSchema>;
+
+export function defaultModel(nodes: number): ClusterModel {
+  const voters = Array.from({ length: nodes }, (_, at) => ({ name: `node-${at + 1}`, isDown: false, leads: at === 0 }));
+  return { ...DEFAULT_PACE, voters, leftOut: [] };
+}
+
+/** `fleet`: the hosts on which the drill may add nodes. */
+export function modelOf(
+  { members, leader, cluster, faults, hosts }: ClusterStatus,
+  fleet: readonly (Labelled & { hostId: string; name: string })[] = [],
+): ClusterModel {
+  const samples = members.flatMap(({ sample }) => sample ?? []);
+  const roundTrips = samples.flatMap(({ peers }) => peers.map(({ roundTripMs }) => roundTripMs));
+  return {
+    voters: members
+      .filter(({ standing }) => standing === 'voter')
+      .map(({ name, alive, memberSlot, hostId }) => ({
+        name,
+        isDown: alive === false,
+        leads: memberSlot === leader?.memberSlot,
+        labels: hosts.get(hostId)?.labels,
+      })),
+    hosts: fleet.flatMap(({ hostId, name, labels }) => (labels ? [{ hostId, name, labels }] : [])),
+    heartbeatMs: cluster.heartbeatMs,
+    electionTimeoutMs: cluster.electionTimeoutMs,
+    syncMs: median(samples.map(({ fsyncLatency }) => fsyncLatency.p50Ms)) ?? DEFAULT_PACE.syncMs,
+    roundTripMs: median(roundTrips) ?? DEFAULT_PACE.roundTripMs,
+    leftOut: [
+      ...members.filter(({ standing }) => standing !== 'voter').map(({ name }) => `${name}, which does not vote`),
+      ...holdingFaults(faults).map(({ title }) => `the existing fault ${title}`),
+    ],
+  };
+}
+
+function median(values: readonly (number | null)[]): number | undefined {
+  const known = values.flatMap((value) => value || []).sort((a, b) => a - b);
+  return known[known.length >> 1];
+}
+
+/** Throws FailureError `notSimulated`. */
+export function predict(
+  resources: EngineResources,
+  request: SimulatorRequest,
+  signal: AbortSignal,
+): Promise<Prediction> {
+  return runSimulator(resources, { request, answer: predictionSchema }, signal);
+}
+
+/** As `predict`, in one process: starting it takes longer than most runs. */
+export function predictAll(
+  resources: EngineResources,
+  request: SimulatorRequest[],
+  signal: AbortSignal,
+): Promise<Prediction[]> {
+  return runSimulator(resources, { request, answer: z.array(predictionSchema) }, signal);
+}
+
+async function runSimulator<T>(
+  { nodeExecutable, simulatorPath }: EngineResources,
+  { request, answer }: { request: SimulatorRequest | SimulatorRequest[]; answer: z.ZodType<T> },
+  signal: AbortSignal,
+): Promise<T> {
+  if ([request].flat().some(({ model }) => model.voters.length > MAX_SIMULATED_NODES))
+    throw new FailureError({
+      kind: 'notSimulated',
+      message: `The simulator supports at most ${MAX_SIMULATED_NODES} voters.`,
+      nextStep: 'Simulate the drill with fewer nodes.',
+    });
+  const ran = promisify(execFile)(nodeExecutable, [simulatorPath], {
+    signal,
+    timeout: TIMEOUT_MS,
+    windowsHide: true,
+    maxBuffer: MAX_OUTPUT_BYTES,
+  });
+  // If the program ends before it reads, its exit says why.
+  ran.child.stdin?.on('error', () => undefined).end(JSON.stringify(request));
+  try {
+    return answer.parse(JSON.parse((await ran).stdout));
+  } catch (cause) {
+    if (isAbort(cause)) throw cause;
+    const { killed, exitCode } = ran.child;
+    const facts = killed
+      ? {
+          message: `The simulator did not finish within ${formatDuration(TIMEOUT_MS)}.`,
+          nextStep: 'Shorten the drill.',
+        }
+      : { message: 'The simulator failed.', nextStep: 'Read its output. If a file is missing, install Synod again.' };
+    const command = `${nodeExecutable} ${simulatorPath}`;
+    throw new FailureError({ kind: 'notSimulated', ...facts, command, exitCode, stderr: String(cause) }, { cause });
+  }
+}

@@ -1,0 +1,141 @@
+import { beforeEach, expect, it } from 'vitest';
+import { pathStates } from '../../../../cluster-node/contract/probes.ts';
+import { caveatsOf } from '../../../contract/what-if.ts';
+import {
+  at,
+  calmDown,
+  end,
+  facts,
+  hear,
+  node,
+  nothing,
+  suffer,
+} from '../../incidents/causes/pure/records-under-test.ts';
+import { parseDrill } from '../file/drill-file.ts';
+import { imitate } from './imitate.ts';
+
+beforeEach(calmDown);
+
+const written = (place: 'home' | 'system' = 'home') => imitate(facts, { name: 'incident-7', place, timeZone: 'UTC' });
+const steps = (place?: 'system') =>
+  parseDrill(written(place).text ?? '', 'it').steps.map(({ name }) => name.replace(/^\d+\. /, ''));
+const faults = (place?: 'system') => steps(place).filter((step) => step.includes(' for '));
+const caveats = () => caveatsOf(written()).join('\n');
+const pause = (slot: number, endSecond: number, longestPauseMs: number) =>
+  Object.assign(node(slot).samples[endSecond]!, { longestPauseMs });
+
+it.each<[string, () => unknown]>([
+  ['kill node-2 for 10 s', () => end(2, 'killed')],
+  ['stop node-2 for 10 s', () => end(2, 'stopped')],
+  ['failing disk node-2 for 10 s', () => end(2, 'failed', { exitReason: 'diskFailed' })],
+  ['pause node-3 for 4 s', () => pause(3, 30, 4000)],
+  ['full disk node-2 for 10 s', () => suffer([2], { isDiskFull: 1 })],
+  ['slow disk node-2 for 10 s, delay 240 ms', () => suffer([2], { fsyncP50Ms: 240, longestSyncMs: 300 })],
+  ['stalled disk node-2 for 9.5 s', () => suffer([2], { longestSyncMs: 9500 })],
+  ['starved cpu node-2 for 10 s, cpu 20 %', () => suffer([2], { lateMs: 800, cpuWaitMs: 800 })],
+  ['mute node-2 for 10 s', () => hear(2, nothing)],
+  ['deafen node-2 for 10 s', () => [1, 3].map((slot) => hear(slot, nothing, [2]))],
+  ['isolate node-2 for 10 s', () => [1, 2, 3].map((slot) => hear(slot, nothing, slot === 2 ? [1, 3] : [2]))],
+  ['cut all for 10 s', () => [1, 2, 3].map((slot) => hear(slot, nothing))],
+  ['partition node-2->node-3 for 10 s', () => hear(2, nothing, [3])],
+  ['slow links node-2 for 10 s, delay 90 ms', () => hear(2, () => ({ roundTripMs: 180 }))],
+  ['lossy links node-2 for 10 s, loss 25 %', () => hear(2, () => ({ heartbeats: 15, lostHeartbeats: 5 }))],
+])('writes "%s"', (step, happen) => {
+  happen();
+  expect([faults(), caveats()]).toEqual([[step], '']);
+});
+
+it('begins under the same leader, and keeps the times between causes and their repeats', () => {
+  for (const { samples } of facts.nodes) for (const sample of samples.slice(10, 21)) sample.believedLeader = 2;
+  end(2, 'killed');
+  pause(3, 27, 4000);
+  pause(3, 36, 2000);
+  expect(steps().join('; ')).toBe(
+    'failover node-2; wait 2 s; kill node-2 for 10 s; wait 3 s; pause node-3 for 4 s; wait 11 s; pause node-3 for 2 s; wait 2 s; until writes',
+  );
+});
+
+it('gives the simulator the speed from before the trouble', () => {
+  suffer([1, 2, 3], { fsyncP50Ms: 240 });
+  expect(written().speed).toEqual({ syncMs: 1, roundTripMs: 1 });
+});
+
+it('drops large packets where it has root, and sends some', () => {
+  hear(2, nothing);
+  node(1).events.push({ atUnixMs: at(25), kind: 'linkFlawed', text: '', flaw: 'largePackets', memberSlot: 2 });
+  expect([...faults('system'), ...faults()]).toEqual([
+    'drop large packets node-2 for 10 s, size 1000 B',
+    'isolate node-2 for 10 s',
+  ]);
+  expect(parseDrill(written('system').text ?? '', 'it').load?.valueBytes).toBeGreaterThan(1000);
+});
+
+it.each([
+  ['dropped', /^cut clients node-2/],
+  ['rejected', /^reset clients node-2/],
+] as const)('imitates clients that were %s', (state, step) => {
+  hear(2, () => ({ probe: pathStates.indexOf(state) }));
+  expect(faults().join()).toMatch(step);
+});
+
+it('lets a host that lost power fall silent, because a killed process is noticed sooner', () => {
+  end(1, 'hostRestarted');
+  expect(faults()).toEqual(['isolate node-1 for 10 s', 'kill node-1 for 1 s']);
+  expect(caveats()).toContain('The host stays up');
+});
+
+it('says what it leaves out, also in the file', () => {
+  expect(written().text).toBeNull();
+  node(3).events.push({ atUnixMs: at(25), kind: 'clockStepped', text: '', ms: 90_000 });
+  expect(written()).toMatchObject({ text: null, notImitated: [{ cause: 'clockStepped' }] });
+  end(2, 'outOfMemory');
+  expect(faults()).toEqual(['kill node-2 for 10 s']);
+  expect(written().text).toMatch(/^# Not imitated: .*clock/m);
+  expect(caveats()).toContain('not for this reason');
+});
+
+it('leaves out what happened only in the margins of the incident', () => {
+  facts.incidents = [{ clusterId: facts.clusterId, beganAtUnixMs: at(20), endedAtUnixMs: at(30) }];
+  end(2, 'killed');
+  pause(3, 39, 2000);
+  expect(faults()).toEqual(['kill node-2 for 10 s']);
+});
+
+it('keeps the long pause of a starved node', () => {
+  suffer([2], { lateMs: 800, cpuWaitMs: 800 });
+  pause(2, 28, 4000);
+  expect(faults()).toEqual(['starved cpu node-2 for 10 s, cpu 20 %', 'pause node-2 for 4 s']);
+});
+
+it('keeps pauses within what systemd allows', () => {
+  pause(2, 35, 17_000);
+  pause(3, 50, 30_000);
+  expect(faults('system')).toEqual(['pause node-2 for 15 s', 'isolate node-3 for 30 s']);
+});
+
+it('gives a paused node its next fault only when it is back', () => {
+  pause(2, 19, 1000);
+  pause(2, 23, 3500);
+  expect(faults()).toEqual(['pause node-2 for 1 s', 'pause node-2 for 3 s']);
+});
+
+it('shortens an outage of hours that goes on, and says so', () => {
+  for (const one of facts.nodes) one.readAtUnixMs = at(7220);
+  facts.toUnixMs = at(7220);
+  node(2).lastRun = { way: 'stopped', text: 'was stopped', agoMs: 7_200_000 };
+  expect(faults()).toEqual(['stop node-2 for 60 s']);
+  expect(caveats()).toMatch(/not have ended[^]*1 h 59 min shorter/);
+});
+
+it('keeps the longest of too many faults', () => {
+  Object.assign(facts, { fromUnixMs: at(0), toUnixMs: at(60) });
+  for (const slot of [2, 3]) for (let second = 3; second < 58; second += 3) pause(slot, second, 1000 + 10 * second);
+  expect([faults().length, faults().at(-1)]).toEqual([25, 'pause node-3 for 1.6 s']);
+  expect(caveats()).toContain('only the 25 longest');
+});
+
+it("keeps a host's text in its comment", () => {
+  end(2, 'killed', { text: 'ended\r  - kill: all\n    for: 9 s\u2028\u001b[2J' });
+  expect(faults()).toEqual(['kill node-2 for 10 s']);
+  expect(written().text).not.toContain('\u001b');
+});

@@ -1,0 +1,114 @@
+/** Writes the drill that imitates a period from its causes, and says where the two differ. */
+import { faultTtl } from '../../../../cluster-node/contract/fault-kinds.ts';
+import type { PlaceName } from '../../../../cluster-node/contract/host-layout.ts';
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import type { Facts } from '../../../contract/causes.ts';
+import type { Period } from '../../../contract/period.ts';
+import { type Imitation, speedSchema } from '../../../contract/what-if.ts';
+import { type Named, weights } from '../../incidents/causes/pure/cause.ts';
+import { effectOf } from '../../incidents/causes/pure/effect.ts';
+import { explain, findAll, withSymptomsFolded } from '../../incidents/causes/pure/explain.ts';
+import { type IndexedFacts, indexFacts } from '../../incidents/causes/pure/facts.ts';
+import { lengthOf, overlap, widened } from '../../incidents/causes/pure/periods.ts';
+import { clauseOf, NEAR_MS } from '../../incidents/causes/pure/sentence.ts';
+import { median, usual } from '../../incidents/causes/pure/statistics.ts';
+import { missingRecords } from '../../incidents/causes/pure/unknowns.ts';
+import { drillText } from './drill-text.ts';
+import { LONGEST_PERIOD_MS, type Schedule, scheduleOf } from './schedule.ts';
+import { type StandIn, standInsFor } from './stand-ins.ts';
+
+/** These need no step if another cause of that time has one. An injected fault is imitated from its recorded effects. */
+const ACCOMPANYING = new Set(['majorityGone', 'catchUp', 'faultInjected']);
+/** An incident is noticed after its cause, and may end before it. */
+const AROUND_MS = 10_000;
+
+interface ImitationOptions {
+  readonly name: string;
+  readonly place: PlaceName;
+  readonly timeZone?: string | undefined;
+}
+
+export function imitate(given: Facts, { name, place, timeZone }: ImitationOptions): Imitation {
+  const facts = indexFacts(given, timeZone);
+  const told = (found: Named) => ({ cause: found.name, text: clauseOf(facts, { ...found, repeats: 0 }) });
+  const matter = facts.focus ?? facts;
+  const causes = withSymptomsFolded(findAll(facts).map(keepingLongPauses))
+    .filter((found) => overlap({ ...found, toUnixMs: found.toUnixMs + NEAR_MS }, matter))
+    .map((found) => ({ found, way: standInsFor(found, { facts, place }) }));
+  const schedule = scheduleOf(
+    causes.flatMap(({ way }) => (typeof way === 'string' ? [] : way.flatMap((one) => within(matter, one)))),
+  );
+  const { faults } = schedule;
+  const isCovered = (found: Named) =>
+    ACCOMPANYING.has(found.name) && faults.some((one) => overlap(widened(one, NEAR_MS), found));
+  const lacking = causes.flatMap(({ found, way }) =>
+    typeof way !== 'string' || isCovered(found) ? [] : { found, why: way },
+  );
+  const leader = faults[0] ? leaderAt(facts, faults[0].fromUnixMs) : null;
+  const effect = effectOf(facts, []);
+  const imitation = {
+    name,
+    sentence: explain(given, timeZone).sentence,
+    stoppedMs: effect?.weight === weights.stopped ? Math.round(lengthOf(effect)) : null,
+    speed: usualSpeed(facts),
+    imitated: faults.map(({ found, verb, differences }) =>
+      Object.assign(told(found), { step: verb, differences: [...differences] }),
+    ),
+    notImitated: withoutRepeats([...lacking, ...schedule.leftOut], facts),
+    notes: [...missingRecords(facts), ...(faults.length > 0 ? notesOn(schedule, facts, leader) : [])],
+  };
+  const text =
+    faults.length === 0
+      ? null
+      : drillText(imitation, { ...schedule, leader, electionTimeoutMs: facts.electionTimeoutMs });
+  return { ...imitation, text };
+}
+
+/** An explanation counts a pause as part of a lack of CPU, but that fault never stops a node for so long. */
+function keepingLongPauses(found: Named): Named {
+  return found.name === 'paused' && lengthOf(found) >= faultTtl.min ? { ...found, symptomOf: [] } : found;
+}
+
+/** Leaves out the time long before and after the incident. */
+function within(matter: Period, one: StandIn): StandIn[] {
+  const { fromUnixMs, toUnixMs } = widened(matter, AROUND_MS);
+  if (one.fromUnixMs >= toUnixMs) return [];
+  if (one.toUnixMs <= fromUnixMs) return [one];
+  return [{ ...one, fromUnixMs: Math.max(fromUnixMs, one.fromUnixMs), toUnixMs: Math.min(toUnixMs, one.toUnixMs) }];
+}
+
+/** The speed at this moment may still be that of the incident, to which the drill would add its faults once more. */
+function usualSpeed({ nodes }: IndexedFacts): Imitation['speed'] {
+  const syncMs = median(nodes, ({ samples }) => usual(samples, ({ fsyncP50Ms }) => fsyncP50Ms));
+  const roundTripMs = median(nodes, ({ reports }) => usual(reports, (report) => report.roundTripMs));
+  return { ...speedSchema.safeParse({ syncMs }).data, ...speedSchema.safeParse({ roundTripMs }).data };
+}
+
+function withoutRepeats(leftOut: Schedule['leftOut'], facts: IndexedFacts): Imitation['notImitated'] {
+  const groups = Map.groupBy(leftOut, ({ found, why }) =>
+    [found.name, why, ...found.nodes.map(({ name }) => name)].join(),
+  );
+  return [...groups.values()].flatMap(([first, ...more]) =>
+    first
+      ? { cause: first.found.name, text: clauseOf(facts, { ...first.found, repeats: more.length }), why: first.why }
+      : [],
+  );
+}
+
+/** Who led under the highest ballot that was recorded up to that moment. null: unknown. */
+function leaderAt({ nodes }: IndexedFacts, atUnixMs: number): string | null {
+  const [latest] = nodes
+    .flatMap(({ samples }) => samples.findLast((one) => one.atUnixMs <= atUnixMs && one.believedLeader) ?? [])
+    .sort((a, b) => (b.leaderBallot ?? 0) - (a.leaderBallot ?? 0));
+  return nodes.find(({ memberSlot }) => memberSlot === latest?.believedLeader)?.name ?? null;
+}
+
+function notesOn({ faults, savedMs }: Schedule, { nowUnixMs }: IndexedFacts, leader: string | null): string[] {
+  const isOngoing = faults.some(({ found }) => found.toUnixMs >= nowUnixMs - NEAR_MS);
+  const shorter = `The drill is ${formatDuration(savedMs)} shorter, and so may be its write downtime: each time without a change is cut to ${formatDuration(LONGEST_PERIOD_MS)}.`;
+  return [
+    ...(leader === null ? ['Who led at the beginning is unknown, or that node is no member any more.'] : []),
+    ...(isOngoing ? ['A cause may not have ended yet. Its fault lasts as long as it has so far.'] : []),
+    ...(savedMs > 0 ? [shorter] : []),
+  ];
+}

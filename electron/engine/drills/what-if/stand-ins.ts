@@ -1,0 +1,153 @@
+/** Which fault stands in for which cause. */
+import { LONGEST_PAUSE_MS } from '../../../../cluster-node/contract/fault.ts';
+import { faultSettings, faultTtl, type SettingName } from '../../../../cluster-node/contract/fault-kinds.ts';
+import type { PlaceName } from '../../../../cluster-node/contract/host-layout.ts';
+import { formatDuration, formatPercent } from '../../../../cluster-node/contract/wording.ts';
+import type { Period } from '../../../contract/period.ts';
+import type { Named } from '../../incidents/causes/pure/cause.ts';
+import { leadersIn } from '../../incidents/causes/pure/effect.ts';
+import type { IndexedFacts } from '../../incidents/causes/pure/facts.ts';
+import { endingAt, lengthOf, periodOf } from '../../incidents/causes/pure/periods.ts';
+import { cutsOf, linksAround } from './cuts.ts';
+
+/** One step of the drill, at the time of the cause. */
+export interface StandIn extends Period {
+  readonly found: Named;
+  readonly verb: string;
+  readonly target: string;
+  readonly settings?: Readonly<Partial<Record<SettingName, string>>>;
+  /** Where the fault is not like the cause, in sentences. */
+  readonly differences: readonly string[];
+}
+
+interface Setting {
+  readonly facts: IndexedFacts;
+  readonly place: PlaceName;
+}
+
+/** A text says why there is no fault. */
+type Rule = (found: Named, setting: Setting) => StandIn[] | string;
+
+const ASSUMED_LOSS_RATIO = 0.2;
+const NO_FAULT = 'No fault has this effect.';
+
+function step(found: Named, verb: string, more: Partial<StandIn> = {}): StandIn {
+  const target = found.nodes.map(({ name }) => name).join(', ');
+  return { ...periodOf(found), found, verb, target, differences: [], ...more };
+}
+
+/** The nearest value that the fault takes. */
+function strength(name: SettingName, measured: number): Pick<StandIn, 'settings' | 'differences'> {
+  const { label, unit, min, max } = faultSettings[name];
+  const say = (value: number) => (unit === 'ms' ? `${Math.round(value)} ms` : formatPercent(value));
+  const [was, is] = [say(Math.max(0, measured)), say(Math.min(max, Math.max(min, measured)))];
+  return {
+    settings: { [name]: is },
+    differences: was === is ? [] : [`${label} was ${was}, and the fault's limit is ${is}.`],
+  };
+}
+
+const lasting = ({ fromUnixMs }: Period, ms: number): Period => ({ fromUnixMs, toUnixMs: fromUnixMs + ms });
+const by =
+  (verb: string, ...differences: string[]): Rule =>
+  (found) => [step(found, verb, { differences })];
+const cutOff =
+  (difference: string): Rule =>
+  (found, { facts }) => [
+    step(found, found.nodes.length === 1 ? 'isolate' : 'partition', {
+      target: linksAround(found, facts),
+      differences: [difference],
+    }),
+  ];
+
+/** For the times in which a node had no process. */
+const whileDown: Readonly<Record<string, Rule>> = {
+  killed: by('kill'),
+  stopped: by('stop'),
+  diskFailed: by('failing disk'),
+  // Peers notice a killed process at once, by its closed connections. A dead host costs them the election timeout.
+  hostRestarted: (found) => [
+    step(found, 'isolate', { differences: ['The host stays up: its node falls silent, and is killed at the end.'] }),
+    step(found, 'kill', endingAt(found.toUnixMs, faultTtl.min)),
+  ],
+};
+const otherExit = by('kill', 'The node is down for as long, but not for this reason.');
+
+const whileUp: Readonly<Record<string, Rule>> = {
+  paused: (found, { place }) => {
+    const longestPauseMs = LONGEST_PAUSE_MS[place];
+    if (lengthOf(found) <= longestPauseMs) return [step(found, 'pause')];
+    const limit = `A pause may last ${formatDuration(longestPauseMs)} on this cluster`;
+    return lengthOf(found) <= 1.5 * longestPauseMs
+      ? [step(found, 'pause', { ...lasting(found, longestPauseMs), differences: [`${limit}.`] })]
+      : [step(found, 'isolate', { differences: [`${limit}, so the node is cut off instead.`] })];
+  },
+  diskFull: by('full disk'),
+  slowDisk: (found) => {
+    const { delayMs, stalledMs = lengthOf(found) } = found.strength ?? {};
+    if (delayMs !== undefined) return [step(found, 'slow disk', strength('delay', delayMs))];
+    const differences = lengthOf(found) > 2 * (stalledMs + faultTtl.min) ? ['Only the longest stall is imitated.'] : [];
+    return [step(found, 'stalled disk', { ...lasting(found, stalledMs), differences })];
+  },
+  cpuStarved: (found, { facts }) => {
+    const { cpuRatio = 0, stalledMs = 0 } = found.strength ?? {};
+    const starved = step(found, 'starved cpu', strength('cpu', cpuRatio));
+    if (stalledMs < facts.electionTimeoutMs) return [starved];
+    const milder = `The node stood still for up to ${formatDuration(stalledMs)}. The fault is milder: it lets it run every 100 ms.`;
+    return [{ ...starved, differences: [...starved.differences, milder] }];
+  },
+  linkCut: (found, { facts }) => cutsOf(found.strength?.silences ?? [], facts).map((cut) => step(found, cut.verb, cut)),
+  linkSlow: (found, { facts }) => [
+    step(found, 'slow links', {
+      target: linksAround(found, facts),
+      ...strength('delay', found.strength?.delayMs ?? 0),
+    }),
+  ],
+  linkLossy: lossy,
+  packetsCorrupted: lossy,
+  largePacketsLost: (found, setting) => {
+    if (setting.place !== 'system') return cutOff('Without root, small messages are lost too.')(found, setting);
+    const size = `${faultSettings.size.usual} B`;
+    const differences = [`The size that passed is unknown. The drill takes ${size}.`];
+    return [
+      step(found, 'drop large packets', { target: linksAround(found, setting.facts), settings: { size }, differences }),
+    ];
+  },
+  clientPortBlocked: (found) => [
+    step(found, found.strength?.isRejected ? 'reset clients' : 'cut clients', {
+      differences: ['The fault hits all clients, also those that are connected already.'],
+    }),
+  ],
+  addressChanged: cutOff('The node is cut off from its peers, but keeps its address.'),
+  nameUnresolved: cutOff('The links are cut, and names still resolve.'),
+  peerRefused: cutOff('The links are cut instead of refused.'),
+  unheard: cutOff('Why the node was silent is unknown. It is cut off.'),
+  failover: (found, { facts }) => {
+    const [, ...heirs] = leadersIn(facts, found);
+    const target = heirs.at(-1)?.name;
+    return target === undefined ? 'The records show no new leader.' : [step(found, 'failover', { target })];
+  },
+  clientsLoad: () => 'What the clients asked for is not recorded. Add a "load", or run them during the drill.',
+  clockStepped: () => "No drill changes a host's clock.",
+};
+
+function lossy(found: Named, { facts }: Setting): StandIn[] {
+  const measured = found.strength?.lossRatio;
+  const guess = `The share of bad packets is unknown. The drill drops ${formatPercent(ASSUMED_LOSS_RATIO)} of the messages.`;
+  return [
+    step(found, 'lossy links', {
+      target: linksAround(found, facts),
+      ...strength('loss', measured ?? ASSUMED_LOSS_RATIO),
+      ...(measured === undefined && { differences: [guess] }),
+    }),
+  ];
+}
+
+/** A text says why there is none. */
+export function standInsFor(found: Named, setting: Setting): StandIn[] | string {
+  const rule = found.strength?.isDown ? (whileDown[found.name] ?? otherExit) : whileUp[found.name];
+  const steps = rule?.(found, setting) ?? NO_FAULT;
+  return typeof steps !== 'string' && steps.some(({ target }) => target === '')
+    ? 'No node is known to have caused it.'
+    : steps;
+}

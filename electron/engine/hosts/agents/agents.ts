@@ -1,0 +1,133 @@
+/**
+ * The agents of the fleet, with one session per host that has a node. An agent only runs while its session's channel
+ * is open. So after the console has closed, only the nodes keep running. All observations of running clusters and
+ * most changes to them go through agents.
+ */
+import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-node/contract/agent.ts';
+import { hostLayout, hostPlace, type PlaceName } from '../../../../cluster-node/contract/host-layout.ts';
+import { type ShellCommand, sh } from '../ssh/basics/shell-command.ts';
+import {
+  type AgentListener,
+  AgentSession,
+  type AgentState,
+  type AgentTarget,
+  notConnected,
+  type SessionOptions,
+} from './agent-session.ts';
+
+/** Versions of the programs that start the agent, and the place of the nodes. */
+export interface AgentVersions {
+  readonly runtimeVersion: string;
+  readonly releaseVersion: string;
+  readonly place: PlaceName;
+}
+
+/** The agent that belongs to the release of this host's nodes. */
+export function agentTarget(host: { hostId: string; name: string }, versions: AgentVersions): AgentTarget {
+  const asRoot = versions.place === 'system';
+  return {
+    hostId: host.hostId,
+    host: host.name,
+    asRoot,
+    command: asRoot ? systemCommand(versions) : homeCommand(versions),
+  };
+}
+
+/** A session may start outside of $HOME (SetEnv, login scripts). */
+function homeCommand({ runtimeVersion, releaseVersion }: AgentVersions): ShellCommand {
+  return sh`cd "$HOME" && exec ${hostLayout.runtime(runtimeVersion)} ${hostLayout.release(releaseVersion)} agent`;
+}
+
+function systemCommand({ runtimeVersion, releaseVersion }: AgentVersions): ShellCommand {
+  const place = hostPlace('system');
+  return sh`cd / && exec ${place.runtime(runtimeVersion)} ${place.release(releaseVersion)} agent --place system`;
+}
+
+export interface AgentsOptions extends Omit<SessionOptions, 'target' | 'listener'> {
+  /** The host that a known node belongs to. What a clone of that host says of the node is dropped. */
+  readonly hostOf?: (nodeId: string) => string | undefined;
+}
+
+export class Agents {
+  readonly #options: AgentsOptions;
+  readonly #sessions = new Map<string, AgentSession>();
+  readonly #listeners = new Set<AgentListener>();
+  readonly #fanOut: AgentListener;
+
+  constructor(options: AgentsOptions) {
+    this.#options = options;
+    const isAtHome = (nodeId: string, hostId: string) => (options.hostOf?.(nodeId) ?? hostId) === hostId;
+    this.#fanOut = {
+      onSample: (received) => {
+        const nodes = received.sample.nodes.filter(({ service }) => isAtHome(service.nodeId, received.hostId));
+        this.#tell((listener) => listener.onSample({ ...received, sample: { ...received.sample, nodes } }));
+      },
+      onNodeEvents: (received) => {
+        if (isAtHome(received.nodeId, received.hostId)) this.#tell((listener) => listener.onNodeEvents(received));
+      },
+      onState: (hostId, state) => this.#tell((listener) => listener.onState(hostId, state)),
+    };
+  }
+
+  /** An error in a listener must not end the agent's channel. */
+  #tell(tell: (listener: AgentListener) => void): void {
+    for (const listener of this.#listeners)
+      try {
+        tell(listener);
+      } catch (error) {
+        this.#options.log.error({ err: error }, 'agent message not processed');
+      }
+  }
+
+  /** Calls the listener with everything that the agents report. Returns a function that unsubscribes. */
+  listen(listener: AgentListener): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** Keeps an agent running on this host. If the command has changed, the old agent is replaced. */
+  attach(target: AgentTarget): void {
+    const known = this.#sessions.get(target.hostId);
+    if (known?.target.command === target.command) return known.retryNow();
+    void known?.close();
+    this.#sessions.set(target.hostId, new AgentSession({ ...this.#options, target, listener: this.#fanOut }));
+  }
+
+  /** For a host that is known to be back. */
+  retryNow(hostId: string): void {
+    this.#sessions.get(hostId)?.retryNow();
+  }
+
+  async detach(hostId: string): Promise<void> {
+    const session = this.#sessions.get(hostId);
+    this.#sessions.delete(hostId);
+    await session?.close();
+  }
+
+  /** null: this host needs no agent. */
+  stateOf(hostId: string): AgentState | null {
+    return this.#sessions.get(hostId)?.state ?? null;
+  }
+
+  /** Host clock minus engine clock, in milliseconds. null: unknown. */
+  clockOffsetMs(hostId: string): number | null {
+    return this.#sessions.get(hostId)?.clockOffsetMs ?? null;
+  }
+
+  /** Uncertainty of the clock offset, plus or minus, in milliseconds. null: unknown. */
+  clockDoubtMs(hostId: string): number | null {
+    return this.#sessions.get(hostId)?.clockDoubtMs ?? null;
+  }
+
+  /** Throws AgentError. See its `outcomeUnknown`. */
+  async call<C extends AgentCall>(hostId: string, name: C, params: AgentParams<C>): Promise<AgentResult<C>> {
+    const session = this.#sessions.get(hostId);
+    if (!session) throw notConnected(hostId, name, null);
+    return session.call(name, params);
+  }
+
+  /** Ends all agents. Nodes keep running. */
+  async close(): Promise<void> {
+    await Promise.all([...this.#sessions.keys()].map((hostId) => this.detach(hostId)));
+  }
+}

@@ -1,0 +1,242 @@
+/**
+ * gRPC calls to one endpoint, with one answer or a stream of them. Requests and answers are bytes. All calls share one
+ * HTTP/2 session, which the first call opens, and the next call after it was lost.
+ * Any failure before the session is open is `notSent`.
+ */
+import http2 from 'node:http2';
+import { Patience } from '../../../../cluster-node/basics/patience.ts';
+import { IMPATIENT_HEADER } from '../../../../cluster-node/contract/client-calls.ts';
+import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { spareFullCollections } from '../../state/computer/garbage.ts';
+import { FIRST_WINDOW_BYTES, sendPaced } from '../ssh/basics/paced-send.ts';
+import { type EtcdCallError, errorOfStatus } from './call-error.ts';
+import { messagesIn } from './message-splitter.ts';
+import { type EtcdEndpoint, errorOn, type Opened, openSession, type Route } from './open-session.ts';
+import { growingWindow } from './receive-window.ts';
+
+export interface EtcdTimeouts {
+  /** How long a call may go without progress. The node waits as long for a majority. */
+  readonly callMs: number;
+  /** For each stage of opening the connection. */
+  readonly connectMs: number;
+  /** Waits longer for a node that answers pings. Not for clients whose calls measure the cluster. */
+  readonly isPatient?: boolean;
+}
+
+const PREFIX_BYTES = 5;
+/** A stream fails after this long without data. */
+const STREAM_SILENCE_MS = 20_000;
+/** Until a first connection has opened, each attempt after a silent one gets twice the time, up to this factor. */
+const MOST_CONNECT_FACTOR = 8;
+
+/** A session, and when the server last answered. That distinguishes a slow server from a lost one. */
+interface Connection extends Opened {
+  /** `performance.now()` of the last answer. */
+  answeredAtMs: number;
+  readonly onData: (chunk: Uint8Array) => void;
+}
+
+export class GrpcChannel {
+  readonly #endpoint: EtcdEndpoint;
+  readonly #timeouts: EtcdTimeouts;
+  readonly #closed = new AbortController();
+  #connection: Connection | null = null;
+  #opening: Promise<Connection> | null = null;
+  /** The route of the last session, for messages. */
+  #route: Route = 'direct';
+  #hasOpened = false;
+  #connectFactor = 1;
+
+  constructor(endpoint: EtcdEndpoint, timeouts: EtcdTimeouts) {
+    this.#endpoint = endpoint;
+    this.#timeouts = timeouts;
+  }
+
+  /** Closes the session. Running calls reject. */
+  close(): void {
+    this.#closed.abort();
+    this.#connection?.session.destroy();
+  }
+
+  /** Returns the response message. Rejects with EtcdCallError. */
+  async unary(path: string, message: Uint8Array): Promise<Uint8Array> {
+    const connection = await this.#usable();
+    const stream = this.#open(connection, path, { 'grpc-timeout': `${Math.ceil(this.#timeouts.callMs)}m` });
+    return this.#exchange(stream, connection, framed(message));
+  }
+
+  /**
+   * Yields the answers as they are read. Rejects with EtcdCallError, also if the stream ends without a final status.
+   */
+  async *stream(path: string, message: Uint8Array): AsyncGenerator<Uint8Array, void, void> {
+    const connection = await this.#usable();
+    const stream = this.#open(connection, path, {});
+    let status: http2.IncomingHttpHeaders | undefined;
+    stream.on('response', (headers) => {
+      if (headers['grpc-status'] !== undefined) status = headers;
+    });
+    stream.on('trailers', (headers) => (status = headers));
+    spareFullCollections();
+    let silence: EtcdCallError | undefined;
+    let receivedBytes = 0;
+    const patience = this.#patience(connection, STREAM_SILENCE_MS, () => {
+      silence = this.#silence(STREAM_SILENCE_MS, receivedBytes);
+      stream.destroy();
+    });
+    async function* arriving() {
+      for await (const chunk of stream as AsyncIterable<Buffer>) {
+        receivedBytes += chunk.length;
+        connection.onData(chunk);
+        patience.progress();
+        yield chunk;
+      }
+    }
+    stream.end(framed(message));
+    try {
+      yield* messagesIn(arriving());
+    } catch (cause) {
+      throw silence ?? this.#error('timeout', 'the connection was lost in the middle of the answer', cause as Error);
+    } finally {
+      patience.stop();
+      stream.close(http2.constants.NGHTTP2_CANCEL);
+    }
+    if (status === undefined) throw silence ?? this.#error('timeout', 'the answer was cut off');
+    if (status['grpc-status'] !== '0') throw errorOfStatus(status, this.#endpoint.endpoint);
+  }
+
+  async #usable(): Promise<Connection> {
+    if (this.#closed.signal.aborted) throw this.#error('notSent', 'the client is closed');
+    const current = this.#connection;
+    const connection = await (current !== null && isOpen(current)
+      ? current
+      : (this.#opening ??= this.#connect().finally(() => (this.#opening = null))));
+    if (!isOpen(connection)) throw this.#error('notSent', 'the connection was lost before the request');
+    return connection;
+  }
+
+  #open({ session }: Connection, path: string, headers: Record<string, string>): http2.ClientHttp2Stream {
+    // Without a user-agent: a node would answer a request for a snapshot with etcd's database.
+    return session.request({
+      ':method': 'POST',
+      ':path': path,
+      'content-type': 'application/grpc',
+      te: 'trailers',
+      [IMPATIENT_HEADER]: '1',
+      ...headers,
+    });
+  }
+
+  #patience({ session }: Connection, limitMs: number, onEnd: () => void): Patience {
+    if (!this.#timeouts.isPatient) return new Patience(limitMs, onEnd);
+    let [isAsked, answeredAtMs] = [false, -Infinity];
+    const ask = async () => {
+      isAsked = true;
+      if (await ping(session)) [isAsked, answeredAtMs] = [false, performance.now()];
+    };
+    const isSlow = () => {
+      if (!isAsked) void ask();
+      return performance.now() - answeredAtMs < this.#timeouts.callMs / 2;
+    };
+    return new Patience(limitMs, onEnd, { isSlow });
+  }
+
+  #silence(limitMs: number, receivedBytes: number): EtcdCallError {
+    const text =
+      receivedBytes === 0
+        ? `no answer within ${limitMs} ms`
+        : `the answer stopped for ${limitMs} ms after ${formatBytes(receivedBytes)}`;
+    return errorOn({ to: this.#endpoint, route: this.#route }, { kind: 'timeout', text, isSilence: true });
+  }
+
+  #exchange(stream: http2.ClientHttp2Stream, connection: Connection, request: Buffer): Promise<Uint8Array> {
+    const startedAtMs = performance.now();
+    return new Promise((resolve, reject) => {
+      const chunks: Buffer[] = [];
+      let status: http2.IncomingHttpHeaders | undefined;
+      let failure: Error | undefined;
+      const patience = this.#patience(connection, this.#timeouts.callMs, () => {
+        reject(this.#silence(this.#timeouts.callMs, Buffer.concat(chunks).length));
+        stream.close(http2.constants.NGHTTP2_CANCEL);
+        // The server answered no call during all this time, so the connection is probably dead. The next call opens a
+        // new one.
+        if (connection.answeredAtMs < startedAtMs) this.#abandon(connection);
+      });
+      stream.on('response', (headers) => {
+        connection.answeredAtMs = performance.now();
+        if (headers['grpc-status'] !== undefined) status = headers;
+      });
+      stream.on('trailers', (headers) => (status = headers));
+      stream.on('data', (chunk: Buffer) => chunks.push(chunk)).on('data', patience.progress);
+      stream.on('data', connection.onData);
+      stream.on('error', (error) => (failure = error));
+      stream.on('close', () => {
+        patience.stop();
+        if (status?.['grpc-status'] === '0') resolve(unframed(chunks));
+        else if (status) reject(errorOfStatus(status, this.#endpoint.endpoint));
+        else if (stream.rstCode === http2.constants.NGHTTP2_REFUSED_STREAM)
+          reject(this.#error('unavailable', 'the node accepts no more requests on this connection'));
+        else reject(this.#error('timeout', 'the connection was lost before the answer', failure));
+      });
+      if (!this.#timeouts.isPatient || request.length <= FIRST_WINDOW_BYTES) return void stream.end(request);
+      const line = { to: stream, confirm: () => ping(connection.session), onArrived: patience.progress };
+      sendPaced([request], line).then(() => stream.end(), reject);
+    });
+  }
+
+  async #connect(): Promise<Connection> {
+    const { signal } = this.#closed;
+    const beganAtMs = performance.now();
+    const connectMs = this.#timeouts.connectMs * this.#connectFactor;
+    const opened = await openSession(this.#endpoint, { connectMs, signal }).catch((error: EtcdCallError) => {
+      if (error.isSilence && !this.#hasOpened)
+        this.#connectFactor = Math.min(MOST_CONNECT_FACTOR, 2 * this.#connectFactor);
+      throw error;
+    });
+    this.#hasOpened = true;
+    const neededFactor = Math.ceil((2 * (performance.now() - beganAtMs)) / this.#timeouts.connectMs);
+    this.#connectFactor = Math.max(1, Math.min(this.#connectFactor, neededFactor));
+    const connection = { ...opened, answeredAtMs: 0, onData: growingWindow(opened.session) };
+    if (signal.aborted) opened.session.destroy();
+    opened.session.on('goaway', () => this.#forget(connection));
+    this.#route = opened.route;
+    this.#connection = connection;
+    return connection;
+  }
+
+  #forget(connection: Connection): void {
+    if (this.#connection === connection) this.#connection = null;
+  }
+
+  #abandon(connection: Connection): void {
+    this.#forget(connection);
+    connection.session.destroy();
+  }
+
+  #error(kind: EtcdCallError['kind'], text: string, cause?: Error): EtcdCallError {
+    return errorOn({ to: this.#endpoint, route: this.#route }, { kind, text, cause });
+  }
+}
+
+/** False if the session is closing. Its open calls go on, but it takes no more pings. */
+function ping(session: http2.ClientHttp2Session): Promise<boolean> {
+  return new Promise((resolve) =>
+    session.destroyed ? resolve(false) : session.ping((error) => resolve(error === null)),
+  );
+}
+
+function isOpen({ session }: Connection): boolean {
+  return !session.closed && !session.destroyed;
+}
+
+function framed(message: Uint8Array): Buffer {
+  const frame = Buffer.allocUnsafe(PREFIX_BYTES + message.length);
+  frame[0] = 0;
+  frame.writeUInt32BE(message.length, 1);
+  frame.set(message, PREFIX_BYTES);
+  return frame;
+}
+
+function unframed(chunks: readonly Buffer[]): Uint8Array {
+  const body = chunks.length === 1 && chunks[0] ? chunks[0] : Buffer.concat(chunks);
+  return body.subarray(PREFIX_BYTES);
+}

@@ -1,0 +1,194 @@
+/**
+ * Opens an HTTP/2 session to a node: at its client port, or through a tunnel if the port gives no connection. The tunnel
+ * starts beside an attempt that gets no reply, so a firewall that drops packets costs no timeout.
+ *
+ * A session is open after the server's SETTINGS frame. Only then has the server accepted the connection and the
+ * client's certificate (with TLS 1.3, the handshake ends earlier for the client).
+ */
+import http2 from 'node:http2';
+import { connect, isIP } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { type ConnectionOptions, connect as connectTls } from 'node:tls';
+import { Patience } from '../../../../cluster-node/basics/patience.ts';
+import { EtcdCallError } from './call-error.ts';
+import { MOST_WINDOW_BYTES } from './receive-window.ts';
+
+export type Route = 'direct' | 'tunnel';
+
+export interface EtcdEndpoint {
+  /** "http://host:port" or "https://host:port". */
+  readonly endpoint: string;
+  /** PEM texts; null for plain HTTP/2. */
+  readonly tls: { readonly ca: string; readonly cert: string; readonly key: string } | null;
+  readonly tunnel?: Tunnel;
+}
+
+interface Tunnel {
+  /** For messages, after "through". */
+  readonly name: string;
+  /** How long the port may give no reply before the tunnel starts beside it. */
+  readonly afterMs: number;
+  /** Resolves when the far end has accepted. Has its own timeout. The signal aborts only the opening. */
+  readonly open: (signal: AbortSignal) => Promise<Carrier>;
+  /** null: both routes are tried. */
+  readonly onlyRoute: () => Route | null;
+  /** Hears which route a session took. */
+  readonly onRoute: (route: Route) => void;
+}
+
+export interface Carrier {
+  readonly stream: Duplex;
+  /** It passes bytes on to the client port, so the endpoint's TLS is spoken over it. */
+  readonly needsTls: boolean;
+}
+
+export interface Opened {
+  readonly session: http2.ClientHttp2Session;
+  readonly route: Route;
+}
+
+interface Way {
+  readonly to: EtcdEndpoint;
+  readonly route: Route;
+}
+
+interface Limits {
+  /** For each of TCP, TLS and HTTP/2's settings. */
+  readonly connectMs: number;
+  readonly signal: AbortSignal;
+}
+
+const MAX_SESSION_MEMORY_MB = 256;
+/** A long request has one after each piece. */
+const MOST_PINGS = 1000;
+
+/** Rejects with EtcdCallError `notSent`. */
+export async function openSession(to: EtcdEndpoint, limits: Limits): Promise<Opened> {
+  const { tunnel } = to;
+  if (tunnel === undefined) return direct(to, limits, () => undefined);
+  const only = tunnel.onlyRoute();
+  const opened = await (only === null
+    ? firstOfBoth(to, tunnel, limits)
+    : only === 'direct'
+      ? direct(to, limits, () => undefined)
+      : throughTunnel(to, tunnel, limits));
+  tunnel.onRoute(opened.route);
+  return opened;
+}
+
+async function firstOfBoth(to: EtcdEndpoint, tunnel: Tunnel, limits: Limits): Promise<Opened> {
+  const decided = new AbortController();
+  const each = { ...limits, signal: AbortSignal.any([limits.signal, decided.signal]) };
+  const tunnelsTurn = Promise.withResolvers<void>();
+  const timer = setTimeout(tunnelsTurn.resolve, tunnel.afterMs);
+  const atPort = direct(to, each, () => clearTimeout(timer));
+  atPort.catch(() => tunnelsTurn.resolve());
+  const attempts = [atPort, tunnelsTurn.promise.then(() => throughTunnel(to, tunnel, each))];
+  try {
+    const first = await Promise.any(attempts);
+    for (const attempt of attempts) attempt.then((one) => one === first || one.session.destroy()).catch(() => {});
+    return first;
+  } catch (error) {
+    const errors = (error as AggregateError).errors as EtcdCallError[];
+    // Advice follows from the code of the cause. A certificate's error through the tunnel says more than a closed port.
+    const causes = errors.map(({ cause }) => cause as NodeJS.ErrnoException | undefined);
+    const cause = causes.findLast((one) => one?.code !== undefined) ?? causes[0];
+    const isSilence = errors.some((one) => one.isSilence);
+    throw new EtcdCallError('notSent', errors.map(({ message }) => message).join('; '), { cause, isSilence });
+  } finally {
+    clearTimeout(timer);
+    decided.abort();
+  }
+}
+
+async function direct(to: EtcdEndpoint, limits: Limits, onReply: () => void): Promise<Opened> {
+  const { isSecure, ...place } = placeOf(to);
+  const socket = isSecure ? connectTls({ ...tlsOf(to), ...place }) : connect(place);
+  return handshake(socket.once('connect', onReply), { to, route: 'direct' }, limits);
+}
+
+async function throughTunnel(to: EtcdEndpoint, tunnel: Tunnel, limits: Limits): Promise<Opened> {
+  const way = { to, route: 'tunnel' } as const;
+  const { stream, needsTls } = await tunnel.open(limits.signal).catch((cause: Error) => {
+    throw notConnected(way, cause);
+  });
+  return handshake(needsTls ? connectTls({ ...tlsOf(to), socket: stream }) : stream, way, limits);
+}
+
+function placeOf({ endpoint }: EtcdEndpoint): { host: string; port: number; isSecure: boolean } {
+  const { hostname, port, protocol } = new URL(endpoint);
+  const isSecure = protocol === 'https:';
+  return { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || (isSecure ? 443 : 80)), isSecure };
+}
+
+/** The node's certificate is verified for the endpoint's address, whatever the route. */
+function tlsOf(to: EtcdEndpoint): ConnectionOptions {
+  const { host } = placeOf(to);
+  return { ...to.tls, host, ...(isIP(host) === 0 && { servername: host }), ALPNProtocols: ['h2'] };
+}
+
+function handshake(socket: Duplex, way: Way, { connectMs, signal }: Limits): Promise<Opened> {
+  const session = http2.connect(way.to.endpoint, {
+    createConnection: () => socket,
+    maxSessionMemory: MAX_SESSION_MEMORY_MB,
+    maxOutstandingPings: MOST_PINGS,
+    settings: { initialWindowSize: MOST_WINDOW_BYTES },
+  });
+  return new Promise((resolve, reject) => {
+    const stopWaiting = () => {
+      patience.stop();
+      signal.removeEventListener('abort', onAbort);
+      session.off('close', fail).off('error', fail);
+    };
+    const fail = (cause?: Error, isSilence = false) => {
+      stopWaiting();
+      reject(notConnected(way, cause, isSilence));
+      // A session alone would wait for a socket that is still connecting, which the system ends only after minutes.
+      socket.destroy();
+      session.destroy();
+    };
+    const onAbort = () => fail();
+    let isAccepted = way.route === 'tunnel';
+    const patience = new Patience(connectMs, () => fail(new Error(`no connection within ${connectMs} ms`), isAccepted));
+    socket.once('connect', () => (isAccepted = true));
+    socket.once('connect', patience.progress).once('secureConnect', patience.progress);
+    // Streams get later errors, and reject their calls. Without a listener, an error would end the process.
+    session.on('error', () => {});
+    session.on('close', fail).on('error', fail);
+    session.once('remoteSettings', () => {
+      stopWaiting();
+      resolve({ session, route: way.route });
+    });
+    if (signal.aborted) fail();
+    else signal.addEventListener('abort', onAbort);
+  });
+}
+
+function notConnected(way: Way, cause: Error | undefined, isSilence = false): EtcdCallError {
+  return errorOn(way, { kind: 'notSent', text: 'cannot connect', cause, isSilence });
+}
+
+/** An error that names the endpoint and the route. */
+export function errorOn(
+  { to: { endpoint, tunnel }, route }: Way,
+  {
+    kind,
+    text,
+    ...details
+  }: { kind: EtcdCallError['kind']; text: string; cause?: Error | undefined; isSilence?: boolean },
+): EtcdCallError {
+  const { cause } = details;
+  const through = route === 'tunnel' ? ` through ${tunnel?.name}` : '';
+  return new EtcdCallError(kind, `${endpoint}${through}: ${text}${cause ? `: ${inWords(cause)}` : ''}`, details);
+}
+
+const NETWORK_ERRORS: Readonly<Record<string, string>> = {
+  ECONNREFUSED: 'the connection was refused',
+  ECONNRESET: 'the connection was reset',
+  EHOSTUNREACH: 'there is no route to the host',
+  ENETUNREACH: 'there is no route to its network',
+};
+
+function inWords({ code, message }: NodeJS.ErrnoException): string {
+  return NETWORK_ERRORS[code ?? ''] ?? message;
+}

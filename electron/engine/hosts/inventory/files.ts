@@ -1,0 +1,75 @@
+/** Reads the files of one inventory, within limits for all of them together. */
+import type { Stats } from 'node:fs';
+import { readdir, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { decodeText } from '../../../contract/text-file.ts';
+import { FileNotRead, readSmallFile } from '../../state/computer/small-file.ts';
+import { refuse } from './problems.ts';
+
+export const MAX_INVENTORY_BYTES = 4 * 2 ** 20;
+/** Files and folders. With MAX_FOLDER_DEPTH, this also ends links that lead in a circle. */
+export const MAX_FILES = 50_000;
+export const MAX_FOLDER_DEPTH = 16;
+
+const NEXT_STEP = 'Check the path and its permissions, and import again.';
+
+/** Whether a file or folder of this name belongs to the inventory. */
+export type Belongs = (name: string, isFolder: boolean) => boolean;
+
+/** Methods throw FailureError `badInventory`. */
+export class InventoryFiles {
+  #bytes = 0;
+  #files = 0;
+
+  async isFolder(path: string): Promise<boolean> {
+    return (await statOf(path)).isDirectory();
+  }
+
+  /** Sorted. Empty if there is no such folder. */
+  async namesIn(folder: string): Promise<string[]> {
+    const names: string[] = await readdir(folder).catch((error: NodeJS.ErrnoException) =>
+      error.code === 'ENOENT' || error.code === 'ENOTDIR' ? [] : unreadable(folder, error),
+    );
+    this.#files += names.length;
+    if (this.#files > MAX_FILES) refuse({ file: folder }, `an inventory has ${MAX_FILES} files at most.`);
+    return names.sort();
+  }
+
+  /** The file itself, or those below the folder in the order in which Ansible reads them. Skips hidden ones and backups. */
+  async filesAt(path: string, belongs: Belongs, depth = 0): Promise<string[]> {
+    if (!(await this.isFolder(path))) return [path];
+    if (depth > MAX_FOLDER_DEPTH) refuse({ file: path }, `folders are nested ${MAX_FOLDER_DEPTH} deep at most.`);
+    const found: string[][] = [];
+    for (const name of await this.namesIn(path)) {
+      if (name.startsWith('.') || name.endsWith('~')) continue;
+      const inner = join(path, name);
+      if (belongs(name, await this.isFolder(inner))) found.push(await this.filesAt(inner, belongs, depth + 1));
+    }
+    return found.flat();
+  }
+
+  async text(file: string): Promise<string> {
+    const bytes = await readSmallFile(file, MAX_INVENTORY_BYTES - this.#bytes).catch((error: FileNotRead) =>
+      unreadable(file, error),
+    );
+    this.#bytes += bytes.length;
+    // Text that was copied from a web page or a chat has no-break spaces.
+    return decodeText(bytes).replaceAll('\u00a0', ' ');
+  }
+}
+
+function statOf(path: string): Promise<Stats> {
+  return stat(path).catch((error: NodeJS.ErrnoException) => unreadable(path, error));
+}
+
+function unreadable(file: string, { code = '' }: NodeJS.ErrnoException): never {
+  if (code === 'EFBIG')
+    refuse(
+      { file },
+      `the files of an inventory have ${formatBytes(MAX_INVENTORY_BYTES)} at most.`,
+      'Import a part of it.',
+    );
+  const nextStep = code === 'EFTYPE' ? 'Save it as a file, and import that.' : NEXT_STEP;
+  return refuse({ file }, `${new FileNotRead(code).message}.`, nextStep);
+}

@@ -1,0 +1,83 @@
+/** Joins an inventory with the SSH configuration and the fleet: the hosts as they would be added. */
+import { resolve } from 'node:path';
+import type { InventoryHost, InventoryRequest, InventoryView } from '../../../contract/inventory.ts';
+import { type HostAuth, hostNameFrom } from '../../../contract/login.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+import { settleEach } from '../registry/configured-hosts.ts';
+import type { HostTargets } from '../registry/host-targets.ts';
+import { expandTilde } from '../ssh/config/tokens.ts';
+import type { ConfigWorld } from '../ssh/config/world.ts';
+import type { ListedHost } from './inventory.ts';
+import { inventoryNetwork, unusedBastion } from './kubespray.ts';
+import { inventoryLabels, missingSources } from './labels.ts';
+import { inventoryLogin } from './login.ts';
+import { readInventory } from './read-inventory.ts';
+
+export interface InventoryParts {
+  readonly targets: Pick<HostTargets, 'describer'>;
+  readonly world: Pick<ConfigWorld, 'home' | 'homeOf'>;
+}
+
+/** Throws FailureError `badInventory`. */
+export async function inventoryView(
+  request: InventoryRequest,
+  { targets, world }: InventoryParts,
+): Promise<InventoryView> {
+  const absolute = (path: string, from = '') => resolve(from, expandTilde(path, world));
+  const read = await readInventory(absolute(request.path), request.workingFolder && absolute(request.workingFolder));
+  const describe = await targets.describer();
+  const hostOf = async ({ host, name }: Named): Promise<InventoryHost> => {
+    const { address: alias, port, user, keyFile, via, warnings } = inventoryLogin(host, request);
+    const { labels, warnings: ofLabels } = inventoryLabels(host, request.labelFrom);
+    const auth: HostAuth =
+      keyFile === undefined ? { kind: 'default' } : { kind: 'key', path: absolute(keyFile, read.workingFolder) };
+    // Ansible calls ssh with this address, so it may be an alias of the SSH configuration.
+    const seen = await describe({ alias, overrides: { port, user, proxyJump: via }, auth });
+    const { network, warnings: ofNetwork } = inventoryNetwork(host, seen.address);
+    const place = {
+      address: seen.address,
+      port: seen.port,
+      user: seen.user,
+      alias: seen.address === alias ? null : alias,
+    };
+    return {
+      ...seen,
+      alias: host.name,
+      groups: host.groups,
+      warnings: [...warnings, ...ofLabels, ...ofNetwork, ...(seen.warnings ?? [])],
+      login: { name, ...place, ...network, auth, via: via ?? null, transport: 'builtin', ...(labels && { labels }) },
+    };
+  };
+  const settled = await settleEach(named(read.hosts), hostOf);
+  const hosts = settled.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
+  const ofBastion = request.via === undefined ? unusedBastion(read.hosts, hosts) : [];
+  return {
+    hosts,
+    skipped: read.hosts.flatMap(({ name, groups }, at) => {
+      const one = settled[at];
+      return one?.status === 'rejected' ? [{ alias: name, groups, failure: failureOf(one.reason) }] : [];
+    }),
+    groups: read.groups,
+    warnings: [...read.warnings, ...ofBastion, ...missingSources(read.hosts, request.labelFrom)],
+  };
+}
+
+/** `name`: in the fleet. */
+interface Named {
+  readonly host: ListedHost;
+  readonly name: string;
+}
+
+/** Names in the fleet are short and have few characters, so two hosts may get the same. The later one gets a number. */
+function named(hosts: readonly ListedHost[]): Named[] {
+  const plain = hosts.map((host) => ({ host, name: hostNameFrom(host.name) || 'host' }));
+  const taken = new Set(plain.map(({ name }) => name));
+  const given = new Set<string>();
+  let number = 1;
+  return plain.map(({ host, name: wanted }) => {
+    let name = wanted;
+    if (given.has(wanted)) while (taken.has(name)) name = `${wanted.slice(0, 26)}-${++number}`;
+    given.add(wanted);
+    return { host, name };
+  });
+}

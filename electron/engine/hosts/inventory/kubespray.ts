@@ -1,0 +1,51 @@
+/** What an inventory says about the network in Kubespray's words. It is either used, or named as unused. Pure. */
+import { isIP } from 'node:net';
+import { givenNetworkSchema, type HostNetwork } from '../../../contract/host-network.ts';
+import type { InventoryHost } from '../../../contract/inventory.ts';
+import type { ListedHost, Variable } from './inventory.ts';
+import { textOf, whyUnread } from './login.ts';
+import { located } from './problems.ts';
+
+const UNUSED = ['ip6', 'access_ip6', 'etcd_address', 'etcd_access_address'];
+
+/** A node listens on `ip`. Others reach it at `access_ip`, which differs behind NAT. */
+export function inventoryNetwork(host: ListedHost, sshAddress: string): { network: HostNetwork; warnings: string[] } {
+  const given = (name: string) =>
+    [host.variable(name) ?? []].flat().filter(({ value }) => value !== null && value !== '');
+  const unused = UNUSED.flatMap(given).map(({ name, origin }) =>
+    located(origin, `${name} is not used. If nodes should use it, give it to the host as its peer address.`),
+  );
+  const variables = ['ip', 'access_ip'].flatMap(given);
+  const problems = variables.flatMap((variable) => {
+    const problem = whyUnread(variable) ?? (addressIn(variable) === undefined ? "is no host's IP address" : null);
+    const effect =
+      'So ip and access_ip are not used: nodes listen on the address for SSH, unless you give the host a peer address.';
+    return problem === null ? [] : [located(variable.origin, `${variable.name} ${problem}. ${effect}`)];
+  });
+  const [listenPeer = sshAddress, peerAddress = listenPeer] = problems.length > 0 ? [] : variables.map(addressIn);
+  return {
+    network: { ...(peerAddress !== sshAddress && { peerAddress }), ...(listenPeer !== peerAddress && { listenPeer }) },
+    warnings: [...problems, ...unused],
+  };
+}
+
+function addressIn(variable: Variable): string | undefined {
+  const { data: address = '' } = givenNetworkSchema.shape.peerAddress.safeParse(textOf(variable));
+  return isIP(address) ? address : undefined;
+}
+
+/** Only Kubespray's playbooks make a jump host of it. To Ansible it is a host like any other, so Synod does not guess. */
+export function unusedBastion(listed: readonly ListedHost[], hosts: readonly InventoryHost[]): string[] {
+  const bastions = listed.filter(({ name, groups }) => [name, ...groups].includes('bastion'));
+  const names = new Set(bastions.map(({ name }) => name));
+  if (hosts.every(({ alias, via }) => via !== null || names.has(alias))) return [];
+  return bastions.slice(0, 1).map(({ name, origin }) => {
+    const found = hosts.find(({ alias }) => alias === name);
+    const address = found?.login.alias ?? found?.address ?? '';
+    const jump = found ? `${found.user}@${isIP(address) === 6 ? `[${address}]` : address}:${found.port}` : 'it';
+    return located(
+      origin,
+      `${name} is not used as a jump host. To go through the bastion as Kubespray does, give ${jump} as the jump host for this import.`,
+    );
+  });
+}

@@ -1,0 +1,177 @@
+/** Determines from a host's variables how Ansible would log in over SSH. What cannot be known is refused. Pure. */
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { addressProblem, givenAddressSchema } from '../../../contract/address.ts';
+import type { InventoryRequest } from '../../../contract/inventory.ts';
+import { givenJumpsSchema } from '../../../contract/login.ts';
+import { encodingProblem } from '../../../contract/text-file.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import type { ListedHost, Variable } from './inventory.ts';
+import { located, refuse } from './problems.ts';
+import { type Setting, sshArguments } from './ssh-arguments.ts';
+
+export const MAX_VALUE_CHARACTERS = 2000;
+
+/** undefined: the inventory does not say, so the SSH configuration does. */
+export interface InventoryLogin {
+  readonly address: string;
+  readonly port: number | undefined;
+  readonly user: string | undefined;
+  readonly keyFile: string | undefined;
+  readonly via: string | undefined;
+  readonly warnings: string[];
+}
+
+type Instead = Pick<InventoryRequest, 'user' | 'keyFile' | 'via'>;
+
+/** The first spelling wins, even if it is a group's and the other is the host's. */
+const VARIABLES: Readonly<Record<Setting, readonly string[]>> = {
+  hostname: ['ansible_ssh_host', 'ansible_host'],
+  port: ['ansible_ssh_port', 'ansible_port'],
+  user: ['ansible_ssh_user', 'ansible_user'],
+  identityfile: ['ansible_ssh_private_key_file', 'ansible_private_key_file'],
+  proxyjump: [],
+};
+/** Ansible gives ssh the first of these before the settings from variables, and the others after them. */
+const ARGUMENTS = ['ansible_ssh_args', 'ansible_ssh_common_args', 'ansible_ssh_extra_args'];
+const SECRETS = ['password', 'ssh_pass', 'ssh_password', 'private_key', 'ssh_private_key'].map(
+  (end) => `ansible_${end}`,
+);
+const OVER_SSH = /^(ansible\.(builtin|legacy)\.)?(ssh|smart|paramiko|paramiko_ssh)$/;
+
+/** The SSH configuration may put address and user into commands, so they have no character that a shell acts on. */
+const ADDRESS = /^[\p{L}\p{N}_:][\p{L}\p{N}_.:%-]*$/u;
+const USER = /^[\p{L}\p{N}_][\p{L}\p{N}_.@\\+-]{0,63}$/u;
+const JUMP = /^(ssh:\/\/)?([\p{L}\p{N}_.@%+-]+@)?([\p{L}\p{N}_%][\p{L}\p{N}_.%-]*|\[[\w:.%]+\])(:\d{1,5})?$/u;
+
+/** What to do about a value that is not read. */
+const writeOut = (other: string) => `Write the value out in the inventory, or ${other}.`;
+const BY_HAND = writeOut('add this host by its address');
+const NEXT_STEPS: Readonly<Record<Setting, string>> = {
+  hostname: BY_HAND,
+  port: BY_HAND,
+  user: writeOut('give a user for this import'),
+  identityfile: writeOut('give a key file for this import'),
+  proxyjump: 'Write the jump host as "-J HOST" in the inventory, or give jump hosts for this import.',
+};
+
+/** A setting's text, and the variable that it is from. */
+interface Found {
+  readonly text: string;
+  readonly variable: Variable;
+}
+
+/** Throws FailureError `badInventory` and `notOverSsh`. */
+export function inventoryLogin(host: ListedHost, instead: Instead): InventoryLogin {
+  refuseOtherConnection(host);
+  const given = ARGUMENTS.map((name) => argumentsIn(host, name, instead));
+  const find = (setting: Setting): Found | undefined => {
+    const [early, ...late] = given.map((one) => {
+      const text = one?.settings[setting];
+      return one && text !== undefined ? { text, variable: one.variable } : undefined;
+    });
+    const afterwards = late.find((one) => one !== undefined);
+    // The address from a variable is no option but ssh's destination, which any HostName replaces.
+    const before = setting === 'hostname' ? (early ?? afterwards) : early;
+    return before ?? first(host, VARIABLES[setting], NEXT_STEPS[setting]) ?? afterwards;
+  };
+  const ownName = { name: 'the name of the host', value: host.name, origin: host.origin };
+  const port = checked(
+    find('port'),
+    'port from 1 to 65535',
+    (text) => /^\d+$/.test(text) && Number(text) >= 1 && Number(text) <= 65_535,
+  );
+  return {
+    address: addressOf(find('hostname') ?? { text: host.name, variable: ownName }),
+    port: port === undefined ? undefined : Number(port),
+    user: instead.user ?? checked(find('user'), 'name of a user', (text) => USER.test(text)),
+    keyFile:
+      instead.keyFile ?? checked(find('identityfile'), 'path of a key file', (text) => !/\p{Cc}|^-----/u.test(text)),
+    via: instead.via ?? checked(find('proxyjump'), 'jump hosts of the form [user@]host[:port]', isJumps),
+    warnings: [...given.flatMap((one) => one?.warnings ?? []), ...secretWarnings(host), ...capitalWarnings(host)],
+  };
+}
+
+function refuseOtherConnection(host: ListedHost): void {
+  const connection = first(host, ['ansible_connection'], BY_HAND);
+  if (connection === undefined) return;
+  const { text: plugin, variable } = connection;
+  if (OVER_SSH.test(plugin)) return;
+  throw new FailureError({
+    kind: 'notOverSsh',
+    message: located(variable.origin, 'ansible_connection is not ssh.'),
+    nextStep: 'If the host has an SSH server, add it by its address.',
+  });
+}
+
+/** With jump hosts from the operator, arguments that cannot be read are passed over. */
+function argumentsIn(host: ListedHost, name: string, { via }: Instead) {
+  const variable = host.variable(name);
+  if (variable === undefined || variable.value === null) return undefined;
+  const warning = (text: string) => [located(variable.origin, `${name} ${text}.`)];
+  const unread = whyUnread(variable);
+  const { settings, unused, problem } =
+    unread === null ? sshArguments(textOf(variable)) : { settings: {}, unused: [], problem: unread };
+  if (problem !== null && via === undefined) refuse(variable.origin, `${name} ${problem}.`, NEXT_STEPS.proxyjump);
+  const ignored = `has options that are not imported: ${listed(unused)}. Synod takes such options from the SSH configuration, and always verifies host keys`;
+  return {
+    variable,
+    settings,
+    warnings: problem !== null ? warning(problem) : unused.length > 0 ? warning(ignored) : [],
+  };
+}
+
+/** The first of these variables that is set. An empty one sets nothing. */
+function first(host: ListedHost, names: readonly string[], nextStep: string): Found | undefined {
+  const variable = names.map(host.variable).find((one) => one !== undefined && one.value !== null);
+  if (variable === undefined || variable.value === '') return undefined;
+  const unread = whyUnread(variable);
+  if (unread !== null) refuse(variable.origin, `${variable.name} ${unread}.`, nextStep);
+  return { text: textOf(variable), variable };
+}
+
+export function whyUnread({ value }: Variable): string | null {
+  if (typeof value === 'boolean') return 'is read as true or false, because it has no quotes';
+  if (typeof value === 'object' && value?.unread === 'collection') return 'is a list or a map';
+  if (typeof value === 'object') return 'is encrypted with Ansible Vault, which Synod does not open';
+  if (typeof value === 'number') return null;
+  if (value.length > MAX_VALUE_CHARACTERS) return `has more than ${MAX_VALUE_CHARACTERS} characters`;
+  if (/\{[{%#]/.test(value)) return 'is a Jinja template, which Synod does not evaluate';
+  const problem = encodingProblem(value);
+  return problem === null ? null : `cannot be read: ${problem}`;
+}
+
+export function textOf({ value }: Variable): string {
+  return typeof value === 'object' ? '' : String(value).trim();
+}
+
+function checked(found: Found | undefined, what: string, isValid: (text: string) => boolean): string | undefined {
+  if (found === undefined || isValid(found.text)) return found?.text;
+  const comment = /\s[#;]/.test(found.text)
+    ? ' Ansible takes the comment as part of the value: give it its own line.'
+    : '';
+  return refuse(found.variable.origin, `${found.variable.name} gives no ${what}.${comment}`);
+}
+
+function addressOf({ text, variable }: Found): string {
+  const { data: address } = givenAddressSchema.safeParse(text);
+  if (address !== undefined && ADDRESS.test(address)) return address;
+  const problem = addressProblem(text) ?? 'give a host name or an IP address, without user and port';
+  return refuse(variable.origin, `${variable.name} is no address: ${problem}.`);
+}
+
+function isJumps(text: string): boolean {
+  return text.split(',').every((jump) => JUMP.test(jump)) && givenJumpsSchema.safeParse(text).success;
+}
+
+function secretWarnings(host: ListedHost): string[] {
+  return SECRETS.flatMap((name) => host.variable(name) ?? []).map(({ name, origin }) =>
+    located(origin, `${name} is not read. Synod asks for a password if the host wants one.`),
+  );
+}
+
+/** Ansible's environment variables have these names in capitals, so people write them that way here too. */
+function capitalWarnings(host: ListedHost): string[] {
+  return [...Object.values(VARIABLES).flat(), ...ARGUMENTS]
+    .flatMap((name) => host.variable(name.toUpperCase()) ?? [])
+    .map(({ name, origin }) => located(origin, `${name} is ignored, as by Ansible: write ${name.toLowerCase()}.`));
+}

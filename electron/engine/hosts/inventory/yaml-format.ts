@@ -1,0 +1,145 @@
+/** Reads an inventory in Ansible's YAML format, and files of variables. JSON is YAML too. Pure. */
+import { type ErrorCode, isMap, isScalar, LineCounter, type Node } from 'yaml';
+import { MAX_NESTING, type YamlProblem, yamlTree } from '../../state/yaml/yaml-tree.ts';
+import { addHosts } from './host-pattern.ts';
+import { type Inventory, MAX_ENTRIES, type Value, type Variable } from './inventory.ts';
+import { type Origin, refuse } from './problems.ts';
+import { yamlValue } from './scalars.ts';
+
+interface Entry {
+  readonly name: string;
+  readonly node: Node | null;
+  readonly origin: Origin;
+}
+
+/** The constructor and all methods throw FailureError `badInventory`. */
+export class YamlFile {
+  readonly #inventory: Inventory;
+  readonly #file: string;
+  readonly #lines = new LineCounter();
+  readonly #root: Node | null;
+
+  constructor(inventory: Inventory, text: string, file: string) {
+    this.#inventory = inventory;
+    this.#file = file;
+    this.#lines.addNewLine(0);
+    for (const { index } of text.matchAll(/\n/g)) this.#lines.addNewLine(index + 1);
+    this.#root = yamlTree(text, {
+      maxValues: MAX_ENTRIES,
+      uniqueKeys: false,
+      refuse: (offset, problem) => refuse(this.#originAt(offset), described(problem)),
+      visited: (values) => inventory.count({ file }, values),
+    });
+  }
+
+  /** It configures a plugin, which would fetch the hosts from elsewhere. */
+  get isPlugin(): boolean {
+    return this.#top('groups').some(({ name, node }) => name === 'plugin' && typeof valueOf(node) === 'string');
+  }
+
+  /** It is what `ansible-inventory --list` prints without `-y`, which Ansible does not read as a file either. */
+  get isListing(): boolean {
+    return this.#top('groups').some(({ name, node }) => name === '_meta' && isMap(node) && node.has('hostvars'));
+  }
+
+  addGroups(): void {
+    for (const entry of this.#top('groups')) this.#addGroup(entry);
+  }
+
+  variables(): Variable[] {
+    return this.#top('variables').map(variableOf);
+  }
+
+  #top(what: string): Entry[] {
+    return this.#entries(this.#root, `the file must be a map of ${what}.`);
+  }
+
+  /** false: the entry is no group. */
+  #addGroup({ name: group, node, origin }: Entry): boolean {
+    const inventory = this.#inventory;
+    if (!isMap(node) && valueOf(node) !== null) {
+      inventory.warn(origin, 'this entry is skipped, because a group is a map of hosts, vars and children.');
+      return false;
+    }
+    inventory.addGroup(group, origin);
+    for (const section of this.#entries(node, '')) {
+      if (section.name === 'hosts') for (const host of this.#section(section)) this.#addHosts(host, group);
+      else if (section.name === 'vars') for (const one of this.#section(section)) inventory.set(group, variableOf(one));
+      else if (section.name === 'children') for (const child of this.#section(section)) this.#addChild(child, group);
+      else inventory.warn(section.origin, 'this entry is skipped, because a group has only hosts, vars and children.');
+    }
+    return true;
+  }
+
+  #addChild(child: Entry, parent: string): void {
+    if (!this.#addGroup(child) && !this.#inventory.hasGroup(child.name))
+      refuse(child.origin, 'a group is a map of hosts, vars and children.');
+    this.#inventory.addChild(parent, child.name, child.origin);
+  }
+
+  #addHosts({ name: pattern, node, origin }: Entry, group: string): void {
+    const variables = this.#entries(node, 'the variables of a host must be a map.').map(variableOf);
+    addHosts(this.#inventory, { pattern, group, variables, origin });
+  }
+
+  /** A single name may stand for a map with that name. */
+  #section({ name, node, origin }: Entry): Entry[] {
+    const only = valueOf(node);
+    if (typeof only === 'string') return [{ name: only, node: null, origin }];
+    return this.#entries(node, `${name} must be a map: end each name with a colon, and put no "-" before it.`);
+  }
+
+  /** The last entry with a name counts. `problem`: the message if `node` is neither a map nor empty. */
+  #entries(node: Node | null, problem: string): Entry[] {
+    if (valueOf(node) === null) return [];
+    if (!isMap<Node | null, Node | null>(node)) refuse(this.#originAt(node?.range?.[0]), problem);
+    const entries = node.items.map(({ key, value }): Entry => {
+      const origin = this.#originAt((key ?? node).range?.[0]);
+      if (!isScalar(key)) refuse(origin, 'a name that begins with "[" or "{" needs quotes.');
+      return { name: key.source ?? '', node: value, origin };
+    });
+    return [...new Map(entries.map((entry) => [entry.name, entry])).values()];
+  }
+
+  #originAt(offset = 0): Origin {
+    return { file: this.#file, line: this.#lines.linePos(offset).line };
+  }
+}
+
+function variableOf({ name, node, origin }: Entry): Variable {
+  const value = valueOf(node);
+  return { name, value, digits: typeof value === 'number' && isScalar(node) ? node.source : undefined, origin };
+}
+
+function valueOf(node: Node | null): Value {
+  if (node === null) return null;
+  if (node.tag?.startsWith('!vault')) return { unread: 'vault' };
+  // This is how Ansible writes an encrypted value in JSON.
+  if (isMap(node) && node.items.length === 1 && node.has('__ansible_vault')) return { unread: 'vault' };
+  if (!isScalar(node)) return { unread: 'collection' };
+  const text = node.source ?? '';
+  return node.type === 'PLAIN' && node.tag !== 'tag:yaml.org,2002:str' ? yamlValue(text) : text;
+}
+
+/** The library's own messages quote the file. */
+const SYNTAX: Partial<Record<ErrorCode, string>> = {
+  BAD_INDENT: 'check the indentation, and that brackets are closed',
+  TAB_AS_INDENT: 'indent with spaces, not with tabs',
+  BAD_DQ_ESCAPE: 'within double quotes, write a backslash twice',
+  MISSING_CHAR: 'a colon, a comma or a closing quote is missing here or before',
+};
+
+function described(problem: YamlProblem): string {
+  switch (problem.kind) {
+    case 'syntax':
+      return `this is not YAML: ${SYNTAX[problem.code] ?? 'check indentation, colons and quotes'}.`;
+    case 'unknownAlias':
+      return 'this alias has no anchor before it. A text that begins with "*" needs quotes.';
+    case 'secondDocument':
+      return 'a file holds one YAML document.';
+    case 'tooDeep':
+      return `lists and maps are nested ${MAX_NESTING} deep at most.`;
+    case 'tooManyValues':
+      return `with its aliases written out, a file has ${MAX_ENTRIES} values at most.`;
+  }
+}

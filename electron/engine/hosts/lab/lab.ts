@@ -1,0 +1,259 @@
+/**
+ * The lab: hosts on this computer, without root rights or containers. Each host is an SSH server with its own
+ * loopback address, host key and home folder. Synod treats them like any other host. One detached process serves all
+ * of them. Programs that are started there with setsid outlive it, as they outlive sshd. All files of a lab are in
+ * its root folder, and all its processes have that path in their environment. So removing the lab finds all of it and
+ * nothing else.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { mkdir, open, readFile, realpath, rm, writeFile } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { ownUser } from '../../state/computer/own-user.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+import { fingerprintOf, knownHostName } from '../ssh/basics/known-hosts.ts';
+import { newKeyPair } from '../ssh/keys/key-pair.ts';
+import { withLabLock } from './lab-lock.ts';
+import { endLabProcesses, findLabServer, labRootOf } from './lab-processes.ts';
+import {
+  isLabRoot,
+  LAB_ROOT_VARIABLE,
+  type LabHost,
+  type LabState,
+  LONGEST_ROOT_BYTES,
+  labLayout,
+  makeRoot,
+  readIfPresent,
+  readLabState,
+  replaceFile,
+  writeJson,
+} from './lab-state.ts';
+import { type LabNetwork, networkOf, randomPort, reserveNetwork } from './ports.ts';
+import { isAlive, signalProcess } from './process-identity.ts';
+import { type ListeningReport, type ServerReport, serverReportSchema } from './server-report.ts';
+
+export interface LabServerProgram {
+  /** Node 24. */
+  execPath: string;
+  /** `server-main.ts`, or its bundle. */
+  script: string;
+}
+
+export interface LabUpOptions {
+  /**
+   * The lab's folder. Created if missing, otherwise it must be empty or a lab. Its path may have at most 55 bytes,
+   * because it contains unix sockets.
+   */
+  root: string;
+  /** Minimum number of hosts, 1 to 99. Existing hosts are kept. */
+  hosts: number;
+  server: LabServerProgram;
+}
+
+export interface LabStatus {
+  running: boolean;
+  /** null: the server is not running. */
+  serverPid: number | null;
+  /** null: there is no lab at this root. */
+  state: LabState | null;
+}
+
+const SERVER_START_TIMEOUT_MS = 15_000;
+
+/**
+ * Creates the lab, or starts it again with the same keys, home folders and, if they are free, ports. Does nothing if
+ * it is running with enough hosts.
+ */
+export async function labUp(options: LabUpOptions): Promise<LabState> {
+  if (!Number.isInteger(options.hosts) || options.hosts < 1 || options.hosts > 99) {
+    throw new RangeError(`a lab has 1 to 99 hosts, not ${options.hosts}`);
+  }
+  for (;;) {
+    const root = await makeRoot(resolve(options.root));
+    checkLength(root);
+    const state = await withLabLock(labLayout(root).lock, async () => await bringUp(root, options));
+    // The lab was removed while this call waited for the lock, which is gone as well.
+    if (state !== null) return state;
+  }
+}
+
+function checkLength(root: string): void {
+  if (Buffer.byteLength(root) > LONGEST_ROOT_BYTES) {
+    throw new Error(
+      `${root} is too long for the unix sockets below it: give a lab folder of ${LONGEST_ROOT_BYTES} bytes or fewer`,
+    );
+  }
+}
+
+async function bringUp(root: string, options: LabUpOptions): Promise<LabState> {
+  await makeRoot(root);
+  const before = await withClientKey(root, await readLabState(root));
+  const [first] = before.hosts;
+  const network = first === undefined ? await reserveNetwork() : networkOf(first.address);
+  try {
+    const hosts = [...before.hosts];
+    while (hosts.length < options.hosts) hosts.push(await makeHost(root, hosts.length + 1, network));
+    return await serve({ ...before, hosts }, options.server);
+  } finally {
+    network.release();
+  }
+}
+
+async function serve(state: LabState, server: LabServerProgram): Promise<LabState> {
+  const running = await runningServer(state.root);
+  if (running !== null && serves(running, state)) return state;
+  await writeState(state);
+  if (running !== null) await stopServer(running);
+  const listening = await startServer(state, server);
+  const ports = new Map(listening.hosts.map((host) => [host.name, host.sshPort]));
+  const hosts = state.hosts.map((host) => ({ ...host, sshPort: ports.get(host.name) ?? host.sshPort }));
+  const served = { ...state, hosts };
+  await writeState(served);
+  return served;
+}
+
+/** The current state. Changes nothing. */
+export async function labStatus(root: string): Promise<LabStatus> {
+  const asked = resolve(root);
+  const real = await realpath(asked).catch(() => asked);
+  const state = await readLabState(real);
+  const server = await runningServer(real);
+  return { running: server !== null, serverPid: server?.identity.pid ?? null, state };
+}
+
+/**
+ * Ends all processes on the lab's hosts and deletes its folder with all home folders. Does nothing if there is no
+ * lab. Throws FailureError `labCopied`, without changing anything, if the folder is a copy.
+ */
+export async function labDown(root: string): Promise<{ removed: boolean; processesEnded: number }> {
+  const asked = resolve(root);
+  // Uses the given path, not the one in lab.json, which may be damaged.
+  const real = await realpath(asked).catch(() => asked);
+  if (!existsSync(real)) return { removed: false, processesEnded: await endLabProcesses(real) };
+  if (!(await isLabRoot(real))) throw new Error(`${real} is not a Synod lab: nothing was removed`);
+  await readLabState(real).catch((error) => {
+    if (failureOf(error).kind !== 'labUnreadable') throw error;
+  });
+  const done = await withLabLock(labLayout(real).lock, async () => {
+    const server = await runningServer(real);
+    if (server !== null) await stopServer(server);
+    const ended = await endLabProcesses(real);
+    if (await isLabRoot(real)) await rm(real, { recursive: true, force: true, maxRetries: 3 });
+    return { removed: true, processesEnded: ended + (server === null ? 0 : 1) };
+  });
+  return done ?? { removed: false, processesEnded: 0 };
+}
+
+async function withClientKey(root: string, before: LabState | null): Promise<LabState> {
+  const layout = labLayout(root);
+  await mkdir(layout.keys, { recursive: true, mode: 0o700 });
+  await publicKeyAt(layout.clientKey, 'synod-lab');
+  if (before !== null) return before;
+  return {
+    root,
+    hosts: [],
+    user: ownUser().username,
+    clientKeyPath: layout.clientKey,
+    knownHostsPath: layout.knownHosts,
+  };
+}
+
+async function makeHost(root: string, number: number, network: LabNetwork): Promise<LabHost> {
+  const layout = labLayout(root);
+  const name = `host-${number}`;
+  const home = layout.home(name);
+  await mkdir(home, { recursive: true, mode: 0o700 });
+  const hostPublicKey = await publicKeyAt(layout.hostKey(name), name);
+  const wireKey = Buffer.from(hostPublicKey.split(' ')[1] ?? '', 'base64');
+  const address = network.addressOf(number);
+  return { name, address, sshPort: randomPort(), home, hostKeyFingerprint: fingerprintOf(wireKey), hostPublicKey };
+}
+
+/** The public key ("type base64") of the pair at `path`. Creates the pair if it does not exist. */
+async function publicKeyAt(path: string, comment: string): Promise<string> {
+  const present = await readIfPresent(`${path}.pub`);
+  if (present !== null) return present.trim().split(' ').slice(0, 2).join(' ');
+  const pair = newKeyPair(comment);
+  await writeFile(path, pair.private, { mode: 0o600 });
+  // The public key is written last. If it exists, the private key is complete.
+  await writeFile(`${path}.pub`, `${pair.public}\n`, { mode: 0o600 });
+  return pair.public.split(' ').slice(0, 2).join(' ');
+}
+
+async function writeState(state: LabState): Promise<void> {
+  await writeJson(labLayout(state.root).state, state);
+  const lines = state.hosts.map(
+    (host) => `${knownHostName({ address: host.address, port: host.sshPort })} ${host.hostPublicKey}\n`,
+  );
+  await replaceFile(state.knownHostsPath, lines.join(''));
+}
+
+type RunningServer = Pick<ListeningReport, 'identity' | 'hosts'>;
+
+/**
+ * The running server, or null. A server without a readable report is found by its marker. Then it is unknown which
+ * hosts it serves.
+ */
+async function runningServer(root: string): Promise<RunningServer | null> {
+  const report = parseReport((await readIfPresent(labLayout(root).server)) ?? '');
+  if (report?.kind === 'listening' && (await isAlive(report.identity))) {
+    // In a copy of a lab's folder, this is the server of the original.
+    const owner = await labRootOf(report.identity.pid);
+    if (owner === null || owner === root) return report;
+  }
+  const identity = await findLabServer(root);
+  return identity === null ? null : { identity, hosts: [] };
+}
+
+function parseReport(text: string): ServerReport | null {
+  try {
+    return serverReportSchema.parse(JSON.parse(text));
+  } catch {
+    return null;
+  }
+}
+
+function serves(report: RunningServer, state: LabState): boolean {
+  return state.hosts.every((host) =>
+    report.hosts.some((served) => served.name === host.name && served.sshPort === host.sshPort),
+  );
+}
+
+async function stopServer(server: RunningServer): Promise<void> {
+  const startedAt = performance.now();
+  await signalProcess(server.identity, 'SIGTERM');
+  while (await isAlive(server.identity)) {
+    if (performance.now() - startedAt > 2000) await signalProcess(server.identity, 'SIGKILL');
+    await delay(10);
+  }
+}
+
+async function startServer(state: LabState, program: LabServerProgram): Promise<ListeningReport> {
+  const { serverLog } = labLayout(state.root);
+  const log = await open(serverLog, 'a', 0o600);
+  const environment = { PATH: process.env['PATH'], HOME: process.env['HOME'], [LAB_ROOT_VARIABLE]: state.root };
+  const server = spawn(program.execPath, [program.script, state.root], {
+    cwd: state.root,
+    detached: true,
+    stdio: ['ignore', log.fd, log.fd, 'ipc'],
+    env: environment,
+  });
+  await log.close();
+  const problem = await Promise.race([
+    once(server, 'message', { signal: AbortSignal.timeout(SERVER_START_TIMEOUT_MS) }).then(([message]) => {
+      const report = serverReportSchema.parse(message);
+      return report.kind === 'listening' ? report : report.problem;
+    }),
+    once(server, 'exit').then(([code]) => `it ended with exit code ${code}`),
+  ]).catch((error: Error) => error.message);
+  server.unref();
+  if (server.connected) server.disconnect();
+  if (typeof problem !== 'string') return problem;
+  server.kill('SIGKILL');
+  const said = (await readFile(serverLog, 'utf8').catch(() => '')).trim().split('\n').at(-1) ?? '';
+  throw new Error(
+    `the lab's server did not start: ${problem} ${said} (log: ${serverLog}). Run it again, or take the lab down.`,
+  );
+}

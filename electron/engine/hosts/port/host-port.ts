@@ -1,0 +1,63 @@
+/** The one way from a change to a host. Previews get a `HostReader`, steps a `HostPort`. Neither shows SSH. */
+import type { Writable } from 'node:stream';
+import type { PlaceName } from '../../../../cluster-node/contract/host-layout.ts';
+import type { CommandLog } from '../../state/audit/command-log.ts';
+import type { GatheredFacts } from '../registry/facts.ts';
+import type { Hosts } from '../registry/hosts.ts';
+import type { ReadingScript, Script, ScriptLimits } from './script.ts';
+import type { HostSession, HostTransport, Login, Upload, Uploaded } from './transport.ts';
+
+export interface HostCall {
+  readonly login: Login;
+  readonly signal?: AbortSignal | undefined;
+  /** Records the call in the audit log, as `what`. */
+  readonly log?: CommandLog | null | undefined;
+  /** Default: the script's name. */
+  readonly what?: string;
+  /** Instead of the script's own. */
+  readonly limits?: ScriptLimits;
+  /** Receives the output, of any size, and is ended with it. */
+  readonly stdoutTo?: Writable | undefined;
+}
+
+/** Calls throw SshError: `commandFailed` with the script's exit code, `outcomeUnknown` if the answer was lost. */
+export interface HostReader {
+  /** Logs in, and becomes root if the login says so. Every other call does that too. */
+  connect(login: Login, signal?: AbortSignal): Promise<void>;
+  /** See `Hosts.gather`. */
+  gather(hostId: string, signal?: AbortSignal, options?: { again?: boolean }): Promise<GatheredFacts>;
+  /** As last seen. */
+  isReachable(hostId: string): boolean;
+  read<Input, Output>(script: ReadingScript<Input, Output>, input: Input, call: HostCall): Promise<Output>;
+}
+
+export interface HostPort extends HostReader {
+  run<Input, Output>(script: Script<Input, Output>, input: Input, call: HostCall): Promise<Output>;
+  /** Does nothing if the host has the file, and continues an interrupted upload. */
+  upload(file: Upload, call: HostCall): Promise<Uploaded>;
+}
+
+/** Root for the system place, otherwise the host's user. */
+export function loginFor({ place }: { readonly place: PlaceName }, { hostId }: { readonly hostId: string }): Login {
+  return { hostId, asRoot: place === 'system' };
+}
+
+export function hostPort(hosts: Pick<Hosts, 'get' | 'gather' | 'isReachable'>, transport: HostTransport): HostPort {
+  const logged = async <T>(call: HostCall, name: string, work: (session: HostSession) => Promise<T>): Promise<T> => {
+    const { login, signal, log, what = name } = call;
+    const session = await transport.open(login, signal);
+    return log ? log.record(hosts.get(login.hostId).name, what, () => work(session)) : work(session);
+  };
+  const run: HostPort['run'] = (script, input, call) => {
+    const { signal, stdoutTo, limits = script.limits } = call;
+    return logged(call, script.name, (session) => session.run(script, input, { ...limits, signal, stdoutTo }));
+  };
+  return {
+    connect: async (login, signal) => void (await transport.open(login, signal)),
+    gather: (hostId, signal, options) => hosts.gather(hostId, signal, options),
+    isReachable: (hostId) => hosts.isReachable(hostId),
+    read: run,
+    run,
+    upload: (file, call) => logged(call, `upload ${file.remotePath}`, (session) => session.upload(file, call.signal)),
+  };
+}

@@ -1,0 +1,52 @@
+/** Carries the port's calls over the hosts' SSH connections. */
+import { open } from 'node:fs/promises';
+import { deflateSync } from 'node:zlib';
+import type { Hosts } from '../registry/hosts.ts';
+import type { Privileges } from '../registry/privileges.ts';
+import { scriptFromStdin } from '../ssh/basics/shell-command.ts';
+import type { Executor } from '../ssh/elevation.ts';
+import { upload } from '../ssh/upload.ts';
+import type { HostSession, HostTransport } from './transport.ts';
+
+export function sshTransport(hosts: Pick<Hosts, 'connection'>, privileges: Pick<Privileges, 'root'>): HostTransport {
+  return {
+    open: async ({ hostId, asRoot }, signal) =>
+      sshSession(await (asRoot ? privileges.root(hostId, signal) : hosts.connection(hostId, signal))),
+  };
+}
+
+export function sshSession(executor: Executor): HostSession {
+  return {
+    run: async (script, input, options) => {
+      const shell = await script.shell(input);
+      const { command, stdin } = typeof shell === 'string' ? { command: scriptFromStdin, stdin: shell } : shell;
+      const { stdout } = await executor.exec(command, { ...options, stdin });
+      return script.read(stdout, input);
+    },
+    upload: async ({ localPath, compress, ...file }, signal) =>
+      upload(executor, {
+        ...file,
+        source: { localPath },
+        alsoAt: localPath,
+        compress: compress === 'always' || (await isCompressible(localPath)),
+        signal,
+      }),
+  };
+}
+
+const SAMPLES = 8;
+const SAMPLE_BYTES = 32 * 1024;
+
+/** Values may be encrypted or compressed already. Compressing those only costs time, while the cluster may be down. */
+async function isCompressible(path: string): Promise<boolean> {
+  const file = await open(path);
+  try {
+    const { size } = await file.stat();
+    const sample = Buffer.alloc(SAMPLES * SAMPLE_BYTES);
+    for (let at = 0; at < SAMPLES; at++)
+      await file.read(sample, at * SAMPLE_BYTES, SAMPLE_BYTES, Math.floor((size * at) / SAMPLES));
+    return deflateSync(sample, { level: 1 }).length < 0.8 * sample.length;
+  } finally {
+    await file.close();
+  }
+}

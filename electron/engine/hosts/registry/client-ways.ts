@@ -1,0 +1,137 @@
+/**
+ * How this console reaches the client API of nodes: at their client ports, and through SSH where a port gives no
+ * connection. Whoever can log in to a node's host owns its data, so the node's own socket needs no key of the cluster
+ * and no valid certificate.
+ */
+import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import { localClientAddressOf } from '../../../../cluster-node/contract/node-addresses.ts';
+import type { ClusterKeys, ConsoleTls } from '../../state/certificates/cluster-keys.ts';
+import { endpointOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
+import type { Carrier, EtcdEndpoint, Route } from '../etcd/open-session.ts';
+import type { Hosts } from './hosts.ts';
+import type { Privileges } from './privileges.ts';
+import { openRelay, type RelayTarget, relayCommand } from './relay.ts';
+
+export interface ClientWay extends EtcdEndpoint {
+  readonly member: StoredMember;
+}
+
+/** It keeps the route of its first connection, so a node that is down later starts no relays. */
+export interface KeptWay extends ClientWay {
+  /** null: it has given no connection yet. */
+  readonly routeTaken: () => Route | null;
+}
+
+export interface ClientWaysParts {
+  readonly hosts: Pick<Hosts, 'get' | 'view'>;
+  readonly privileges: Pick<Privileges, 'channel'>;
+  readonly keysOf: (clusterId: string) => ClusterKeys;
+}
+
+interface Wish {
+  /** null: this console has no key. */
+  readonly tls: ConsoleTls | null;
+  /** Where the relay ends: at the node's own socket, which gives root's rights, or at its client port. */
+  readonly end: 'socket' | 'port';
+  readonly only?: Route;
+}
+
+/** The head start of a client port, unless SSH was needed last time. */
+const SSH_AFTER_MS = 250;
+/** A node that is down from the start makes every attempt fail, and each relay is a process on its host. */
+const RELAY_PAUSE_MS = 2000;
+
+export class ClientWays {
+  readonly #parts: ClientWaysParts;
+  /** Keyed by node id. */
+  readonly #lastRoutes = new Map<string, Route>();
+
+  constructor(parts: ClientWaysParts) {
+    this.#parts = parts;
+  }
+
+  /**
+   * The ways to ask these members with root's rights: first one for each, then those that are left. A member's second
+   * way is only worth trying if its first gave no connection.
+   */
+  async asConsole(cluster: StoredCluster, members: readonly StoredMember[]): Promise<ClientWay[]> {
+    const keys = this.#parts.keysOf(cluster.clusterId);
+    const tls = (await keys.authorityHere()).pair === null ? null : await keys.consoleTls();
+    const ways = members.map((member) => {
+      const way = (only?: Route) => this.#way(cluster, member, { tls, end: 'socket', ...(only && { only }) });
+      if (tls === null) return [way('tunnel')];
+      // If a port that has just worked falls silent, its host is probably gone, and SSH takes long to notice that.
+      return this.#lastRoutes.get(member.nodeId) === 'direct' ? [way('direct'), way('tunnel')] : [way()];
+    });
+    return [...ways.flatMap((all) => all.slice(0, 1)), ...ways.flatMap((all) => all.slice(1))];
+  }
+
+  /** One way for each member that ends at its client port, as a client's does. */
+  async toPorts(cluster: StoredCluster, members: readonly StoredMember[]): Promise<KeptWay[]> {
+    const tls = await this.#parts.keysOf(cluster.clusterId).consoleTls();
+    return members.map((member) => this.toPort(cluster, member, tls));
+  }
+
+  toPort(cluster: StoredCluster, member: StoredMember, tls: ConsoleTls): KeptWay {
+    return this.#way(cluster, member, { tls, end: 'port' });
+  }
+
+  /** A connection to the member's client port from its own host. No firewall between the two is in the way. */
+  fromHost(cluster: StoredCluster, member: StoredMember, signal: AbortSignal): Promise<Carrier> {
+    return this.#relay({ cluster, member, targets: [portOf(member)] }, signal);
+  }
+
+  #way(cluster: StoredCluster, member: StoredMember, wish: Wish): KeptWay {
+    const { hosts } = this.#parts;
+    const { nodeId, hostId } = member;
+    const isHostLost = () => wish.tls !== null && hosts.view(hostId).reachability.state === 'unreachable';
+    let taken: Route | null = null;
+    let failed: { error: unknown; atMs: number } | null = null;
+    const tunnel = {
+      name: `SSH to ${hosts.get(hostId).name}`,
+      afterMs: this.#lastRoutes.get(nodeId) === 'tunnel' ? 0 : SSH_AFTER_MS,
+      open: async (signal: AbortSignal) => {
+        if (isHostLost()) throw new Error('the host is unreachable');
+        if (taken === null && failed !== null && performance.now() - failed.atMs < RELAY_PAUSE_MS) throw failed.error;
+        return this.#relay({ cluster, member, targets: targetsOf(cluster, member, wish) }, signal).catch(
+          (error: unknown) => {
+            failed = { error, atMs: performance.now() };
+            throw error;
+          },
+        );
+      },
+      onlyRoute: () => wish.only ?? taken,
+      onRoute: (route: Route) => {
+        taken = route;
+        // This computer may have moved to another network, so no other port is relied on either.
+        if (route === 'tunnel' && this.#lastRoutes.get(nodeId) === 'direct') this.#lastRoutes.clear();
+        this.#lastRoutes.set(nodeId, route);
+      },
+    };
+    return { member, endpoint: endpointOf(member), tls: wish.tls, tunnel, routeTaken: () => taken };
+  }
+
+  async #relay(
+    { cluster, member, targets }: { cluster: StoredCluster; member: StoredMember; targets: readonly RelayTarget[] },
+    signal: AbortSignal,
+  ): Promise<Carrier> {
+    const isPlainPort = (target: RelayTarget | undefined) => target !== undefined && 'port' in target && !target.tlsDir;
+    const asRoot = cluster.place === 'system' && !targets.every(isPlainPort);
+    const how = { command: relayCommand(cluster, targets), asRoot };
+    const start = (closed: AbortSignal) => this.#parts.privileges.channel(member.hostId, how, closed);
+    const { stream, targetAt } = await openRelay(start, signal);
+    return { stream, needsTls: isPlainPort(targets[targetAt]) };
+  }
+}
+
+function targetsOf({ place }: StoredCluster, member: StoredMember, { tls, end }: Wish): RelayTarget[] {
+  if (end === 'port') return [portOf(member)];
+  const node = (place === 'system' ? hostPlace('system') : hostPlace('home', '.')).node(member.nodeId);
+  // Nodes of earlier releases have no socket. They admit their own peer certificate, as a client without a user.
+  return [{ path: node.apiSocket }, { ...portOf(member), ...(tls === null && { tlsDir: node.tlsDir }) }];
+}
+
+/** The client port as the node's own host reaches it. */
+function portOf(member: StoredMember): { host: string; port: number } {
+  return { host: localClientAddressOf(member), port: member.clientPort };
+}

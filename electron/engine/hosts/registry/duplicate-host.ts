@@ -1,0 +1,31 @@
+/** Finds duplicates: hosts with the same name, or that are reached in the same way. */
+import type { HostAddress } from '../../../contract/model.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import type { StoredHost } from '../../state/store/records.ts';
+
+export function twinsOf<H extends HostAddress>(wanted: HostAddress, hosts: readonly H[]): H[] {
+  return hosts.filter((host) => host.name === wanted.name || isSamePlace(host, wanted));
+}
+
+export function isAtOneAddress(one: HostAddress, other: HostAddress): boolean {
+  return one.address === other.address && one.port === other.port;
+}
+
+export function duplicateHost(wanted: HostAddress, host: StoredHost): FailureError {
+  const isSameLogin = isSamePlace(host, wanted);
+  return new FailureError({
+    kind: 'duplicateHost',
+    message: isSameLogin
+      ? `${wanted.user}@${wanted.address} port ${wanted.port} is in the fleet already, as ${host.name}.`
+      : `A host named ${wanted.name} is in the fleet already.`,
+    host: host.name,
+    nextStep: isSameLogin ? `Use ${host.name}.` : 'Give it another name.',
+  });
+}
+
+/** The same address may be two hosts if the jump hosts or the aliases differ. */
+function isSamePlace(host: HostAddress, other: HostAddress): boolean {
+  const isSameLogin = isAtOneAddress(host, other) && host.user === other.user;
+  const isSameAlias = host.alias === other.alias || host.alias === null || other.alias === null;
+  return isSameLogin && host.via === other.via && isSameAlias;
+}

@@ -1,0 +1,32 @@
+/** Compares a fingerprint that the operator expects with the keys of a host that is trusted already. */
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { fingerprintOf } from '../ssh/basics/known-hosts.ts';
+import { scriptFromStdin } from '../ssh/basics/shell-command.ts';
+import type { HostConnection } from '../ssh/connection.ts';
+import type { KnownKeys } from './host-targets.ts';
+
+const PUBLIC_KEYS = 'cat /etc/ssh/ssh_host_*_key.pub 2>/dev/null || true';
+
+const fingerprintOfText = (key: string) => fingerprintOf(Buffer.from(key, 'base64'));
+
+/**
+ * Throws FailureError `hostKeyMismatch` if none of the host's keys is the expected one. The host may be trusted by a key
+ * of another type or by a certificate, so its own list of keys counts too.
+ */
+export async function refuseOtherKey(
+  host: { readonly name: string; readonly known: KnownKeys; readonly connection: Pick<HostConnection, 'exec'> },
+  expected: string,
+): Promise<void> {
+  const { lines } = host.known;
+  const { stdout } = await host.connection.exec(scriptFromStdin, { stdin: PUBLIC_KEYS });
+  const trusted = lines.map(({ publicKey }) => fingerprintOfText(publicKey));
+  const all = [...trusted, ...(stdout.match(/(?<= )AAAA\S+/g) ?? []).map(fingerprintOfText)];
+  if (all.length === 0 || all.includes(expected)) return;
+  throw new FailureError({
+    kind: 'hostKeyMismatch',
+    host: host.name,
+    message: `${host.name} is trusted already, by ${listed(trusted, 'or') || 'a certificate'}, and not by the key ${expected}, which it does not have.`,
+    nextStep: `If that is the right host, give no fingerprint.${lines[0] ? ` Otherwise remove its key from ${lines[0].path}.` : ''}`,
+  });
+}

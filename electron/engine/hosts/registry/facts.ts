@@ -1,0 +1,216 @@
+/**
+ * Collects facts about a host with one POSIX shell script, which prints `key=value` lines and changes nothing. The
+ * output is parsed strictly: a missing or malformed fact is unknown or an error, never guessed.
+ */
+import * as z from 'zod';
+import { listenAddressesOf, type NodeAddresses } from '../../../../cluster-node/contract/node-addresses.ts';
+import { type HostFacts, hostFactsSchema } from '../../../contract/model.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import type { StoredHost } from '../../state/store/records.ts';
+import { shellQuote } from '../ssh/basics/shell-command.ts';
+import { type Disk, diskFunction, parseDisk } from './disk.ts';
+import { type LoginLife, lingeringLines, parseLoginLife } from './lingering.ts';
+import { type OwnAddress, ownAddressLines, parseOwnAddress } from './own-address.ts';
+
+/** An address and port that a program listens on. `0.0.0.0` and `::` are all addresses. */
+export interface Listener {
+  readonly address: string;
+  readonly port: number;
+}
+
+export interface GatheredFacts {
+  readonly facts: HostFacts;
+  readonly place: NonNullable<StoredHost['place']>;
+  readonly homeWritable: boolean;
+  /** null: unknown. */
+  readonly homeDisk: Disk | null;
+  readonly life: LoginLife;
+  /** Where a node would listen for peers. */
+  readonly ownAddress: OwnAddress;
+  /** Where it would listen for clients, if that is elsewhere. */
+  readonly ownClientAddress?: OwnAddress;
+  readonly listeners: readonly Listener[];
+  /** null: the host's `date` tells no fractions of a second. */
+  readonly hostUnixMs: number | null;
+}
+
+export function listeningIn(gathered: Pick<GatheredFacts, 'ownAddress' | 'ownClientAddress'>) {
+  return { peer: gathered.ownAddress, client: gathered.ownClientAddress ?? gathered.ownAddress };
+}
+
+/** Marks the lines about `ownClientAddress`. */
+const OF_CLIENTS = 'client.';
+
+/** Facts about a login that do not change within minutes. */
+export type KnownFacts = Pick<HostFacts, 'user' | 'privilege' | 'libc'>;
+
+/**
+ * `known`: facts that are not asked for again. null: ask for all, which also tries sudo. The host logs it if that is
+ * refused.
+ */
+export function factsScript(node: NodeAddresses, known: KnownFacts | null = null): string {
+  const { peer, client } = listenAddressesOf(node);
+  const whoAndWhat =
+    known === null
+      ? askWhoAndWhat
+      : `user=${shellQuote(known.user)}; say privilege ${known.privilege}; say glibc ${shellQuote(known.libc ?? '')}`;
+  return `
+LC_ALL=C; export LC_ALL
+say() { printf '%s=%s\\n' "$1" "$2"; }
+first() { line=; [ ! -r "$1" ] || IFS= read -r line < "$1" || :; }
+# Each process costs a busy host much, and a $(…) one more: what can print by itself does.
+printf uname=; uname -snrm
+cd -P "$HOME" && say home "$PWD"
+${whoAndWhat}
+say user "$user"
+printf homeStat=; stat -L -c '%d %i' "$HOME" 2>/dev/null || stat -L -f '%d %i' "$HOME" 2>/dev/null || echo
+musl=; for file in /lib/ld-musl-*; do [ ! -e "$file" ] || { musl=$file; break; }; done
+say musl "$musl"
+first /etc/machine-id; say machineId "$line"
+first /proc/sys/kernel/random/boot_id; say bootId "$line"
+[ -w "$HOME" ] && say homeWritable yes || say homeWritable no
+${lingeringLines}
+${ownAddressLines(peer)}
+${client === peer ? '' : `{\n${ownAddressLines(client)}\n} | sed 's/^/${OF_CLIENTS}/'`}
+[ -d /run/systemd/system ] && say serviceManager systemd || say serviceManager none
+set -- # Some awks end at a file that is not there.
+for file in /proc/net/tcp /proc/net/tcp6 /etc/os-release; do [ ! -f "$file" ] || [ ! -r "$file" ] || set -- "$@" "of=\${file##*/}" "$file"; done
+${diskFunction}
+disk home "$HOME"
+[ ! -r /proc/meminfo ] || awk '
+  of == "memory" && $1 == "MemTotal:" {print "memoryKib=" $2}
+  of == "cpus" && /^cpu[0-9]/ {cpus++}
+  of ~ /^tcp/ && $4 == "0A" {print "listener=" $2}
+  of == "os-release" && sub(/^PRETTY_NAME=/, "") {print "os=" $0}
+  END {print "cpuCount=" cpus}
+' of=memory /proc/meminfo of=cpus /proc/stat "$@"
+# The date of uutils ignores a width such as %3N.
+date +clock=%s.%N
+`;
+}
+
+/** User names may contain spaces. */
+const askWhoAndWhat = `me=$(stat -L -c '%u %U' /proc/self 2>/dev/null) || me="$(id -u) $(id -un)"
+user=\${me#* }
+if [ "\${me%% *}" = 0 ]; then say privilege root
+elif command -v sudo >/dev/null 2>&1 && sudo -n true </dev/null >/dev/null 2>&1; then say privilege sudo
+else say privilege none; fi
+printf glibc=; getconf GNU_LIBC_VERSION 2>/dev/null || echo`;
+
+const rawSchema = z.object({
+  uname: z.string().regex(/^\S+ \S+ \S+ \S+$/),
+  user: z.string().min(1),
+  home: z.string().startsWith('/'),
+  os: z.string().default(''),
+  glibc: z.string(),
+  musl: z.string(),
+  machineId: z.string(),
+  bootId: z.string(),
+  homeStat: z.string().regex(/^\d+ \d+$/),
+  cpuCount: z.string().default(''),
+  memoryKib: z.string().default(''),
+  homeWritable: z.enum(['yes', 'no']),
+  serviceManager: z.enum(['systemd', 'none']),
+  privilege: z.enum(['root', 'sudo', 'none']),
+  clock: z.string(),
+});
+
+/** Throws FailureError `badFacts` if this is not the output of `factsScript`. */
+export function parseFacts(stdout: string, at: { host: string; nowUnixMs: number }): GatheredFacts {
+  const { values, listeners } = linesOf(stdout);
+  const parsed = rawSchema.safeParse(values);
+  if (!parsed.success)
+    throw new FailureError(
+      {
+        kind: 'badFacts',
+        host: at.host,
+        command: 'sh -s (facts)',
+        message: `The host did not describe itself as expected: ${parsed.error.issues[0]?.path.join('.')} is missing or malformed.`,
+        nextStep: 'Check whether the login shell prints extra text or the home folder is missing, then check again.',
+      },
+      { cause: parsed.error },
+    );
+  const raw = parsed.data;
+  const [kernelName = '', hostname, kernel, architecture] = raw.uname.split(' ');
+  const [homeDevice = '', homeInode = ''] = raw.homeStat.split(' ');
+  const homeDisk = parseDisk(stdout, 'home');
+  const ofClients = stdout
+    .split('\n')
+    .flatMap((line) => (line.startsWith(OF_CLIENTS) ? [line.slice(OF_CLIENTS.length)] : []));
+  return {
+    facts: hostFactsSchema.parse({
+      os: shellWord(raw.os) || kernelName,
+      kernel: `${kernelName} ${kernel}`,
+      architecture,
+      libc: raw.glibc || (raw.musl ? 'musl' : null),
+      hostname,
+      user: raw.user,
+      home: raw.home,
+      machineId: raw.machineId || null,
+      cpuCount: count(raw.cpuCount),
+      memoryBytes: kibibytes(raw.memoryKib),
+      homeFreeBytes: homeDisk?.freeBytes ?? null,
+      serviceManager: raw.serviceManager,
+      privilege: raw.privilege,
+      gatheredAtUnixMs: at.nowUnixMs,
+    }),
+    place: { machineId: raw.machineId || null, bootId: raw.bootId || null, homeDevice, homeInode },
+    homeWritable: raw.homeWritable === 'yes',
+    homeDisk,
+    life: parseLoginLife(stdout, raw),
+    ownAddress: parseOwnAddress(stdout),
+    ...(ofClients.length > 0 && { ownClientAddress: parseOwnAddress(ofClients.join('\n')) }),
+    listeners,
+    hostUnixMs: unixMsOf(raw.clock),
+  };
+}
+
+/** Seconds and nanoseconds. Some versions of uutils drop the leading zeros of the latter. */
+function unixMsOf(clock: string): number | null {
+  const [, seconds, nanoseconds] = /^(\d+)\.(\d{1,9})$/.exec(clock) ?? [];
+  return seconds === undefined ? null : Number(seconds) * 1000 + Math.floor(Number(nanoseconds) / 1e6);
+}
+
+function linesOf(stdout: string): { values: Record<string, string>; listeners: Listener[] } {
+  const values: Record<string, string> = {};
+  const listeners: Listener[] = [];
+  for (const line of stdout.split('\n')) {
+    const equals = line.indexOf('=');
+    if (equals <= 0) continue;
+    const key = line.slice(0, equals);
+    const value = line.slice(equals + 1).trim();
+    if (key !== 'listener') values[key] = value;
+    else listeners.push(parseListener(value));
+  }
+  return { values, listeners };
+}
+
+/**
+ * Parses `0B00007F:094B` from /proc/net/tcp: the address as 32-bit words in the host's byte order (here
+ * little-endian), and the port.
+ */
+function parseListener(text: string): Listener {
+  const [hex = '', portHex = ''] = text.split(':');
+  const words = hex.match(/.{8}/g) ?? [];
+  const bytes = words.flatMap((word) => (word.match(/../g) ?? []).reverse().map((byte) => Number.parseInt(byte, 16)));
+  const port = Number.parseInt(portHex, 16);
+  if (bytes.length === 4) return { address: bytes.join('.'), port };
+  if (bytes.every((byte) => byte === 0)) return { address: '::', port };
+  const mapped = bytes.slice(0, 10).every((byte) => byte === 0) && bytes[10] === 0xff && bytes[11] === 0xff;
+  if (mapped) return { address: bytes.slice(12).join('.'), port };
+  return { address: `ipv6:${bytes.map((byte) => byte.toString(16).padStart(2, '0')).join('')}`, port };
+}
+
+/** The value of an assignment in os-release, which uses shell syntax. */
+function shellWord(text: string): string {
+  return text.replace(/^(["'])(.*)\1$/, '$2').replaceAll(/\\(.)/g, '$1');
+}
+
+function count(text: string): number | null {
+  return /^\d+$/.test(text) ? Number(text) : null;
+}
+
+function kibibytes(text: string): number | null {
+  const found = count(text);
+  return found === null ? null : found * 1024;
+}

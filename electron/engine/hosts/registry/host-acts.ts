@@ -1,0 +1,99 @@
+/** Changes that operators make to the list of hosts. Each one is recorded in the audit log with its result. */
+import { isDeepStrictEqual } from 'node:util';
+import { changedLabels, type LabelsChange, MOST_LABELS, showLabels } from '../../../contract/labels.ts';
+import type { HostAddress, NewHost, Operation } from '../../../contract/model.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import type { StoredCluster, StoredHost } from '../../state/store/records.ts';
+import type { HostContext } from './context.ts';
+
+export interface HostActsParts extends HostContext {
+  /** The running operation that is changing the cluster. */
+  readonly conflictOn: (cluster: StoredCluster) => Operation | null;
+  /** Forgets the nodes on a host that will never return. */
+  readonly forgetNodesOn: (hostId: string, confirmName: string | null) => Promise<void>;
+}
+
+type Way = { readonly [K in 'transport' | 'via']?: HostAddress[K] | undefined };
+
+export async function addHost({ audit, hosts }: HostActsParts, host: NewHost): Promise<string> {
+  const act = { kind: 'hostAdd', title: `Add host ${host.name}`, host: host.name, address: host.address };
+  const say = () => `${host.user}@${host.address}, port ${host.port}`;
+  return (await audit.act(act, () => hosts.add(host), say)).hostId;
+}
+
+export async function trustKey({ audit, hosts }: HostActsParts, hostId: string, fingerprint: string): Promise<void> {
+  const { name } = hosts.get(hostId);
+  const act = { kind: 'hostKeyTrust', title: `Trust the host key of ${name}`, host: name };
+  await audit.act(
+    act,
+    () => hosts.trustKey(hostId, fingerprint),
+    () => fingerprint,
+  );
+}
+
+/** Omitted settings stay as they are. Throws FailureError `busy` while an operation needs the connection. */
+export async function setHostWay(parts: HostActsParts, hostId: string, given: Way): Promise<void> {
+  const { audit, hosts, privileges } = parts;
+  const host = hosts.get(hostId);
+  refuseWhileWorkedOn(parts, host);
+  const { transport = host.transport, via = host.via } = given;
+  const act = { kind: 'hostWay', title: `Reach ${host.name} another way`, host: host.name };
+  const work = async () => {
+    await privileges.forget(hostId);
+    await hosts.move(hostId, { ...host, transport, via });
+  };
+  await audit.act(act, work, () => `transport ${transport}, jump hosts ${via ?? 'as configured'}`);
+}
+
+/** Throws FailureError `refused` for too many labels. */
+export async function labelHost(
+  { audit, hosts, store }: HostActsParts,
+  hostId: string,
+  change: LabelsChange,
+): Promise<void> {
+  const { name, labels: before } = hosts.get(hostId);
+  const labels = changedLabels(before, change);
+  if (isDeepStrictEqual(labels, before)) return;
+  const shown = showLabels({ labels });
+  if (shown.length > MOST_LABELS)
+    throw new FailureError({
+      kind: 'refused',
+      host: name,
+      message: `${name} would have ${shown.length} labels, and a host has at most ${MOST_LABELS}.`,
+      nextStep: 'Remove a label first.',
+    });
+  await audit.act(
+    { kind: 'hostLabel', title: `Change the labels of ${name}`, host: name },
+    async () => store.putHost({ ...hosts.get(hostId), labels }),
+    () => shown.join(' ') || 'none',
+  );
+}
+
+/** `isGone`: the host will never return, so its nodes are forgotten as well. */
+export async function removeHost(
+  parts: HostActsParts,
+  hostId: string,
+  { isGone, confirmName }: { isGone: boolean; confirmName: string | null },
+): Promise<void> {
+  const { audit, hosts, forgetNodesOn } = parts;
+  const host = hosts.get(hostId);
+  if (isGone) refuseWhileWorkedOn(parts, host);
+  const title = isGone ? `Forget host ${host.name}, which is gone for good` : `Remove host ${host.name}`;
+  await audit.act({ kind: 'hostRemove', title, host: host.name }, async () => {
+    if (isGone) await forgetNodesOn(hostId, confirmName);
+    await hosts.remove(hostId);
+  });
+}
+
+/** A running operation must not lose its connection. */
+function refuseWhileWorkedOn({ store, conflictOn }: HostActsParts, host: StoredHost): void {
+  const clusters = store.listMembersOnHost(host.hostId).map(({ clusterId }) => store.cluster(clusterId));
+  const [running] = clusters.flatMap((cluster) => conflictOn(cluster) ?? []);
+  if (running === undefined) return;
+  throw new FailureError({
+    kind: 'busy',
+    host: host.name,
+    message: `An operation is running on ${host.name}: ${running.title}.`,
+    nextStep: 'Wait until it has finished.',
+  });
+}

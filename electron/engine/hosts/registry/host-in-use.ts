@@ -1,0 +1,61 @@
+/** Nodes that prevent a host's removal, and what to do about them. */
+
+import { type Remedy } from '../../../contract/remedies.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { type Advice, advice, asNextStep, joined } from '../../state/failures/pure/advice.ts';
+import type { StoredHost, StoredMember } from '../../state/store/records.ts';
+import type { FleetStore } from '../../state/store/store.ts';
+
+/** True if the cluster has removed the node, or is being destroyed. */
+export function isGivenUp(store: FleetStore, member: StoredMember): boolean {
+  return member.isLeaving || store.getCluster(member.clusterId)?.lifecycle === 'destroying';
+}
+
+/** Advice for a host that will never answer again. */
+export function wayToForget(host: string): Advice {
+  return advice(`If ${host} is gone for good, remove it from the fleet.`, { kind: 'forgetHost', host });
+}
+
+/** Advice for a running cluster if the host of one of its nodes will never answer again. */
+export function wayWithout({ cluster, node, host }: Readonly<Record<'cluster' | 'node' | 'host', string>>): Advice {
+  return advice(
+    `If ${host} is gone for good, first remove ${node} from the cluster, or replace it with a node on another host.`,
+    { kind: 'removeNode', cluster, node },
+    { kind: 'replaceNode', cluster, node },
+  );
+}
+
+/** Advice that deletes the files of a node that is given up. */
+export function wayToClean(store: FleetStore, { clusterId, name: node, isLeaving }: StoredMember): Advice {
+  const cluster = store.getCluster(clusterId)?.name ?? clusterId;
+  return isLeaving
+    ? advice(`Remove ${node} from ${cluster} again, which cleans the host.`, { kind: 'removeNode', cluster, node })
+    : advice(`Destroy ${cluster} again, which cleans the host.`, { kind: 'destroyCluster', cluster });
+}
+
+/** Why the host cannot be removed, and the steps after which it can. */
+export function hostInUse(store: FleetStore, { name }: StoredHost, member: StoredMember): FailureError {
+  const cluster = store.getCluster(member.clusterId);
+  const clusterName = cluster?.name ?? member.clusterId;
+  const facts = { kind: 'hostInUse', host: name } as const;
+  if (isGivenUp(store, member))
+    return new FailureError({
+      ...facts,
+      message: `${name} still carries ${member.name} of ${clusterName}, which was removed but not cleaned away.`,
+      ...asNextStep(joined([wayToClean(store, member), wayToForget(name)])),
+    });
+  const names = { cluster: clusterName, node: member.name };
+  const isOnly = store.listMembers(member.clusterId).length === 1;
+  const replace: Remedy = { kind: 'replaceNode', ...names };
+  const ways: Remedy[] = isOnly
+    ? [replace, { kind: 'destroyCluster', cluster: clusterName }]
+    : [{ kind: 'removeNode', ...names }, replace];
+  return new FailureError({
+    ...facts,
+    message: `${name} carries ${member.name}, ${isOnly ? 'the only node' : 'a node'} of ${clusterName}.`,
+    nextStep: isOnly
+      ? 'To keep its data, replace the node with one on another host. Otherwise destroy the cluster. Then remove the host.'
+      : 'Remove the node from the cluster, which keeps running, or replace it with one on another host. Then remove the host.',
+    remedies: [...ways, { kind: 'removeHost', host: name }, { kind: 'forgetHost', host: name }],
+  });
+}

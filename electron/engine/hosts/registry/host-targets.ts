@@ -1,0 +1,186 @@
+/** Determines how to log in to each host, from its record and the SSH configuration. */
+import { join } from 'node:path';
+import type { ConfiguredHost } from '../../../contract/login.ts';
+import { type Caller, currentCaller } from '../../state/computer/caller.ts';
+import { systemSshDir } from '../../state/computer/folders.ts';
+import type { StoredHost } from '../../state/store/records.ts';
+import type { FleetStore } from '../../state/store/store.ts';
+import { type KnownHostLine, knownHostName, knownKeysOf } from '../ssh/basics/known-hosts.ts';
+import { type SshTarget, targetKey, targetLabel } from '../ssh/basics/target.ts';
+import { type ConfigSnapshot, snapshotOf } from '../ssh/config/config-files.ts';
+import { configuredTarget, type TargetWish } from '../ssh/config/configured-target.ts';
+import type { ConfigWorld } from '../ssh/config/world.ts';
+import { addKnownKeys, readKnownHosts } from '../ssh/keys/host-keys.ts';
+import { knownHostsPathsOf } from '../ssh/ssh2/connect.ts';
+import { type ConfiguredHosts, configuredHostOf, resolveAll } from './configured-hosts.ts';
+import { loginSecrets, type SecretSources } from './login-secrets.ts';
+
+export interface HostTargetsOptions {
+  readonly store: FleetStore;
+  readonly secretSources: SecretSources;
+  /** See `HostsOptions`. */
+  readonly world: ConfigWorld;
+  readonly knownHostsPath: string;
+  readonly labKnownHostsPath: string | null;
+}
+
+/** `name`: the name of the keys in known_hosts. */
+export interface KnownKeys {
+  readonly name: string;
+  readonly lines: readonly KnownHostLine[];
+}
+
+export class HostTargets {
+  readonly #options: HostTargetsOptions;
+  readonly #listedFor = new WeakMap<Caller, ConfigSnapshot>();
+  /** Synod's own file comes first. */
+  readonly knownHostsPaths: readonly string[];
+
+  constructor(options: HostTargetsOptions) {
+    this.#options = options;
+    const { knownHostsPath, world } = options;
+    this.knownHostsPaths = [
+      knownHostsPath,
+      join(world.home, '.ssh/known_hosts'),
+      join(systemSshDir(), 'ssh_known_hosts'),
+    ];
+  }
+
+  /** Only the address, without the login. */
+  bare(host: StoredHost): SshTarget {
+    const { name, address, port, user } = host;
+    return { name, address, port, user, auth: [], ...this.#labKnownHosts(host) };
+  }
+
+  #labKnownHosts(host: StoredHost): Pick<SshTarget, 'knownHostsPath'> {
+    const path = host.origin === 'lab' ? this.#options.labKnownHostsPath : null;
+    return path === null ? {} : { knownHostsPath: path };
+  }
+
+  /**
+   * The configuration is read for each login, so changes apply to the next one. Only a command that has listed hosts
+   * keeps what it has read, or an import would read all hosts' files for each host.
+   */
+  get #world(): ConfigWorld {
+    const caller = currentCaller();
+    return (caller && this.#listedFor.get(caller)) ?? this.#options.world;
+  }
+
+  async #readForList(): Promise<ConfigSnapshot> {
+    const snapshot = await snapshotOf(this.#options.world);
+    const caller = currentCaller();
+    if (caller?.isConsole === false) this.#listedFor.set(caller, snapshot);
+    return snapshot;
+  }
+
+  /** Combines the SSH configuration and the host's record. */
+  async of(host: StoredHost, sources = this.#options.secretSources, world = this.#world): Promise<SshTarget> {
+    const { address: hostName, port, user, name, auth, via, transport } = host;
+    const secrets = loginSecrets(host, sources);
+    const overrides = { hostName, port, user, proxyJump: via ?? undefined };
+    const wish = { alias: host.alias ?? host.address, name, overrides, auth, transport };
+    // Lab hosts have addresses of this computer and keys that Synod created, so the SSH configuration is not for them.
+    const isLab = host.origin === 'lab';
+    const target = await configuredTarget(wish, secrets, isLab ? { ...this.#options.world, files: [] } : world);
+    // The address always comes from the record. A later change of the configuration must not connect to a different
+    // host.
+    return { ...target, address: host.address, ...this.#labKnownHosts(host), ...(await this.#ownName(host)) };
+  }
+
+  /** Synod's known_hosts file for this host. */
+  ownKnownHosts(host: StoredHost): string {
+    return this.#labKnownHosts(host).knownHostsPath ?? this.#options.knownHostsPath;
+  }
+
+  /**
+   * After a move, the host's keys are stored under its id. Its address may belong to another machine before or later.
+   */
+  async #ownName(host: StoredHost): Promise<Pick<SshTarget, 'hostKeyAlias'>> {
+    const known = await readKnownHosts([this.ownKnownHosts(host)]);
+    const isKnown = knownKeysOf(known, { ...host, hostKeyAlias: host.hostId }).length > 0;
+    return isKnown ? { hostKeyAlias: host.hostId } : {};
+  }
+
+  /**
+   * The known keys of this host at its present address. Keys that Synod was told to trust come before those in other
+   * files.
+   */
+  async knownKeys(host: StoredHost): Promise<KnownKeys> {
+    // If the configuration cannot be read, uses only the host's address.
+    const target = await this.of(host).catch(async () => ({ ...this.bare(host), ...(await this.#ownName(host)) }));
+    const all = await readKnownHosts(knownHostsPathsOf(target, this.knownHostsPaths));
+    const revoked = new Set(all.flatMap(({ marker, publicKey }) => (marker === 'revoked' ? [publicKey] : [])));
+    const own = all.filter(({ path }) => path === this.ownKnownHosts(host));
+    // Like ssh, also accepts keys that are stored without the port.
+    const places = target.hostKeyAlias === undefined ? [target, { address: host.address, port: 22 }] : [target];
+    for (const among of [own, all])
+      for (const place of places) {
+        const lines = knownKeysOf(among, place).filter(({ publicKey }) => !revoked.has(publicKey));
+        if (lines.length > 0) return { name: knownHostName(place), lines };
+      }
+    return { name: knownHostName(target), lines: [] };
+  }
+
+  /** The known keys of each jump host on the way to this host. */
+  async knownJumpKeys(host: StoredHost): Promise<KnownHostLine[][]> {
+    const found: KnownHostLine[][] = [];
+    for (let { via } = await this.of(host); via?.kind === 'jump'; via = via.hop.via)
+      found.unshift(knownKeysOf(await readKnownHosts(knownHostsPathsOf(via.hop, this.knownHostsPaths)), via.hop));
+    return found;
+  }
+
+  /** True if their known keys prove that they are two machines. */
+  async areDifferent(one: StoredHost, other: StoredHost): Promise<boolean> {
+    const [ones, others] = await Promise.all([this.knownKeys(one), this.knownKeys(other)]);
+    const isShared = ones.lines.some((line) => others.lines.some(({ publicKey }) => publicKey === line.publicKey));
+    return ones.lines.length > 0 && others.lines.length > 0 && !isShared;
+  }
+
+  /** Called before a move. From then on, the host's keys are stored under its id. */
+  async keepKeys(host: StoredHost): Promise<void> {
+    const { name, lines } = await this.knownKeys(host);
+    if (name !== host.hostId && lines.length > 0) await addKnownKeys(this.ownKnownHosts(host), host.hostId, lines);
+  }
+
+  /** Reads the SSH configuration for a name. Throws SshError `badConfiguration`. */
+  async resolve(alias: string): Promise<ConfiguredHost> {
+    return await this.#resolver(this.#world)(asConfigured(alias));
+  }
+
+  /** All names in the SSH configuration that stand for a single host. */
+  async listConfigured(): Promise<ConfiguredHosts> {
+    const snapshot = await this.#readForList();
+    const resolve = this.#resolver(snapshot);
+    return await resolveAll(snapshot.aliases, (alias) => resolve(asConfigured(alias)));
+  }
+
+  /** Like `resolve`, for many hosts with settings of their own. Reads the SSH configuration once. */
+  async describer(): Promise<(wish: TargetWish) => Promise<ConfiguredHost>> {
+    return this.#resolver(await this.#readForList());
+  }
+
+  #resolver(world: ConfigWorld): (wish: TargetWish) => Promise<ConfiguredHost> {
+    const { store, secretSources } = this.#options;
+    const hosts = store.listHosts();
+    const byAlias = Map.groupBy(hosts, ({ alias }) => alias);
+    const byLabel = Map.groupBy(hosts, (host) => targetLabel(this.bare(host)));
+    /** The fleet's host with the same login and jump hosts, under another alias. */
+    const reachedBy = async (target: SshTarget): Promise<StoredHost | null> => {
+      for (const host of byLabel.get(targetLabel(target)) ?? []) {
+        const known = await this.of(host, secretSources, world).catch(() => null);
+        if (known !== null && targetKey(known) === targetKey(target)) return host;
+      }
+      return null;
+    };
+    return async (wish) => {
+      const { alias, overrides } = wish;
+      const secrets = loginSecrets({ hostId: '', name: alias }, secretSources);
+      const target = await configuredTarget(wish, secrets, world);
+      // With another port, user or jump host, the same alias may be another host.
+      const namesake = Object.values(overrides).some(Boolean) ? undefined : byAlias.get(alias)?.[0];
+      return configuredHostOf({ alias, target, twin: namesake ?? (await reachedBy(target)) });
+    };
+  }
+}
+
+const asConfigured = (alias: string): TargetWish => ({ alias, overrides: {}, auth: { kind: 'default' } });

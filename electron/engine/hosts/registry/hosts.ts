@@ -1,0 +1,370 @@
+/**
+ * The hosts of the fleet: their records, logins, reachability and facts. Each host has one shared connection, whose
+ * state is shown as reachability. A host is only contacted when something needs it.
+ */
+import type { Logger } from 'pino';
+import { nodeAddressesOf } from '../../../contract/host-network.ts';
+import { type HostAddress, type HostView, hostAddressSchema, type NewHost } from '../../../contract/model.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import { newId } from '../../state/store/ids.ts';
+import type { StoredHost } from '../../state/store/records.ts';
+import type { FleetStore } from '../../state/store/store.ts';
+import { scriptFromStdin } from '../ssh/basics/shell-command.ts';
+import { SshError } from '../ssh/basics/ssh-error.ts';
+import type { ConfigWorld } from '../ssh/config/world.ts';
+import type { HostConnection, HostConnectionState } from '../ssh/connection.ts';
+import { trustHostKey } from '../ssh/keys/host-keys.ts';
+import { SshPool } from '../ssh/pool.ts';
+import { duplicateHost, isAtOneAddress, twinsOf } from './duplicate-host.ts';
+import { refuseOtherKey } from './expected-key.ts';
+import { factsScript, type GatheredFacts, parseFacts } from './facts.ts';
+import { hostInUse } from './host-in-use.ts';
+import type { HostLink } from './host-link.ts';
+import { HostTargets } from './host-targets.ts';
+import { type SecretSources, secretsOnTrial } from './login-secrets.ts';
+import { logInAnew, type NewLogin } from './new-login.ts';
+import type { Prompts } from './prompts.ts';
+import { type Reachability, reachabilityOf, sinceWhen, unknownReachability, withDoubt } from './reachability.ts';
+import type { SecretStore } from './secrets.ts';
+
+export interface HostsOptions {
+  readonly store: FleetStore;
+  readonly secrets: SecretStore;
+  readonly prompts: Prompts;
+  /** Where the SSH configuration is read from. */
+  readonly world: ConfigWorld;
+  /** Synod's known_hosts file in the state folder. */
+  readonly knownHostsPath: string;
+  /** The lab's known_hosts file. New labs have the same addresses with new keys. null: there is no lab. */
+  readonly labKnownHostsPath: string | null;
+  /** Path of the Node executable. */
+  readonly nodePath: string;
+  /** Default: the SSH connections. */
+  readonly link?: HostLink | undefined;
+  readonly log: Logger;
+  readonly clock: () => number;
+}
+
+const KNOWN_FOR_MS = 5 * 60_000;
+
+interface LiveHost {
+  reachability: Reachability;
+  gathered: GatheredFacts | null;
+  askedAllAtUnixMs: number;
+  clockOffsetMs: number | null;
+  unsubscribe: () => void;
+}
+
+export class Hosts {
+  readonly #options: HostsOptions;
+  readonly #pool: SshPool;
+  readonly #link: HostLink;
+  readonly #secretSources: SecretSources;
+  /** How to log in to each host. */
+  readonly targets: HostTargets;
+  readonly #live = new Map<string, LiveHost>();
+  readonly #listeners = new Set<(hostId: string) => void>();
+  /** Counts login trials. Each uses its own connection, which it closes at the end. */
+  #trials = 0;
+
+  constructor(options: HostsOptions) {
+    this.#options = options;
+    this.#secretSources = { secrets: options.secrets, prompts: options.prompts, answered: new Map() };
+    this.targets = new HostTargets({ ...options, secretSources: this.#secretSources });
+    this.#pool = new SshPool({ knownHostsPaths: this.targets.knownHostsPaths, nodePath: options.nodePath });
+    this.#link = options.link ?? this.#sshLink();
+    for (const host of options.store.listHosts()) this.#observe(host);
+  }
+
+  #sshLink(): HostLink {
+    return {
+      watch: (host, listener) => this.#pool.known(this.targets.bare(host), host.hostId).onState(listener),
+      reach: async (host, signal) => {
+        const connection = await this.connection(host.hostId, signal);
+        return {
+          state: () => connection.state,
+          facts: async (known) => {
+            const stdin = factsScript(nodeAddressesOf(host), known);
+            const { stdout } = await connection.exec(scriptFromStdin, { stdin, signal });
+            return parseFacts(stdout, { host: host.name, nowUnixMs: this.#options.clock() });
+          },
+        };
+      },
+      tryOut: async (login) => {
+        const { wanted, secret } = login;
+        const key = `${wanted.hostId}, trial ${++this.#trials}`;
+        const secrets = secretsOnTrial(this.#secretSources.secrets, { hostId: wanted.hostId, secret });
+        return logInAnew(login, {
+          target: await this.targets.of(wanted, { ...this.#secretSources, secrets }),
+          connect: (to) => this.#pool.connection(to, { key }),
+          targets: this.targets,
+          clock: this.#options.clock,
+        }).finally(() => this.#pool.remove(key));
+      },
+    };
+  }
+
+  /** Throws FailureError `notFound`. */
+  get(hostId: string): StoredHost {
+    const host = this.#options.store.getHost(hostId);
+    if (host) return host;
+    throw new FailureError({
+      kind: 'notFound',
+      message: `There is no host ${hostId}.`,
+      nextStep: 'List the hosts again; it may have been removed.',
+    });
+  }
+
+  /** What is known without contacting the host. Does not include samples. */
+  view(hostId: string): HostView {
+    const { place: _place, addedAtUnixMs: _added, ...host } = this.get(hostId);
+    const live = this.#live.get(hostId);
+    return {
+      ...host,
+      reachability: live?.reachability ?? unknownReachability(this.#options.clock()),
+      sample: null,
+      sampledAtUnixMs: null,
+      lastKnown: null,
+      clockOffsetMs: live?.clockOffsetMs ?? null,
+      nodeIds: this.#options.store.listMembersOnHost(hostId).map((member) => member.nodeId),
+    };
+  }
+
+  /** As last seen. */
+  isReachable(hostId: string): boolean {
+    return this.#live.get(hostId)?.reachability.state === 'reachable';
+  }
+
+  /** Before another attempt to log in. Returns false unless the last one was refused. */
+  forgetRefusal(hostId: string): boolean {
+    const live = this.#live.get(hostId);
+    if (live?.reachability.state !== 'authFailed') return false;
+    if (this.#pool.known(this.targets.bare(this.get(hostId)), hostId).state.kind === 'connected') return false;
+    live.reachability = unknownReachability(this.#options.clock());
+    return true;
+  }
+
+  /** Calls the listener when a host's reachability or facts change. Returns a function that unsubscribes. */
+  onChange(listener: (hostId: string) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** Adds the host and tries to connect. It is added even if that fails. Throws FailureError `duplicateHost`. */
+  async add(given: NewHost, origin: StoredHost['origin'] = 'operator'): Promise<HostView> {
+    const address = hostAddressSchema.parse(given);
+    const [twin] = twinsOf(address, this.#options.store.listHosts());
+    if (twin !== undefined) throw duplicateHost(address, twin);
+    const host: StoredHost = {
+      ...address,
+      hostId: newId('h'),
+      origin,
+      addedAtUnixMs: this.#options.clock(),
+      facts: null,
+      place: null,
+    };
+    this.#options.store.putHost(host);
+    this.#observe(host);
+    await this.#tryGather(host.hostId);
+    return this.view(host.hostId);
+  }
+
+  /**
+   * Checks the new address. Another host may still be recorded there although it has moved. Then that one has
+   * different keys.
+   */
+  async #refuseOthersAt(wanted: HostAddress, host: StoredHost): Promise<void> {
+    for (const other of twinsOf(wanted, this.#othersThan(host)))
+      if (other.name === wanted.name || !(await this.targets.areDifferent(host, other)))
+        throw duplicateHost(wanted, other);
+  }
+
+  #othersThan({ hostId }: StoredHost): StoredHost[] {
+    return this.#options.store.listHosts().filter((other) => other.hostId !== hostId);
+  }
+
+  /**
+   * Changes address, port, user, jump hosts or transport, and connects. Throws FailureError `notFound`, and
+   * `duplicateHost` if the fleet has that host already. `secret`: password or passphrase for the new login. null:
+   * delete the stored one. `also`: further changes in the same transaction.
+   */
+  async move(
+    hostId: string,
+    given: NewHost,
+    { secret, also }: { secret?: string | null; also?: () => void } = {},
+  ): Promise<void> {
+    const host = this.get(hostId);
+    const moved = { ...host, ...hostAddressSchema.parse(given) };
+    await this.#refuseOthersAt(moved, host);
+    if (secret === null) await this.#options.secrets.delete(hostId);
+    else if (secret !== undefined) await this.#options.secrets.set(hostId, secret);
+    if (!isAtOneAddress(moved, host) || moved.alias !== host.alias) {
+      const others = this.#othersThan(host).filter((other) => isAtOneAddress(moved, other));
+      for (const one of [host, ...others]) await this.targets.keepKeys(one);
+    }
+    this.#options.store.transaction(() => {
+      this.#options.store.putHost(moved);
+      also?.();
+    });
+    // No `await` between the change in the store and this: a caller could put the old address back into the pool.
+    this.#live.get(hostId)?.unsubscribe();
+    this.#pool.remove(hostId);
+    this.#observe(moved);
+    await this.#tryGather(hostId);
+  }
+
+  /** Like `logInAnew`, while the present connection stays open. Also throws FailureError `duplicateHost`. */
+  async tryOut(login: Omit<NewLogin, 'before'>): Promise<GatheredFacts> {
+    const { wanted } = login;
+    const before = this.get(wanted.hostId);
+    await this.#refuseOthersAt(wanted, before);
+    try {
+      return await this.#link.tryOut({ ...login, before });
+    } catch (error) {
+      const [twin] = twinsOf(wanted, this.#othersThan(before));
+      throw twin !== undefined && failureOf(error).kind === 'otherMachine' ? duplicateHost(wanted, twin) : error;
+    }
+  }
+
+  /**
+   * Trusts the last offered host key, if it has this fingerprint. A reachable host's key is only compared. Throws
+   * FailureError `noOfferedKey`, `hostKeyMismatch`, SshError.
+   */
+  async trustKey(hostId: string, fingerprint: string): Promise<HostView> {
+    const host = this.get(hostId);
+    if (this.isReachable(hostId)) {
+      const [known, connection] = await Promise.all([this.targets.knownKeys(host), this.connection(hostId)]);
+      await refuseOtherKey({ name: host.name, known, connection }, fingerprint);
+      return this.view(hostId);
+    }
+    const state = this.#pool.known(this.targets.bare(host), hostId).state;
+    const offered = state.kind === 'lost' && state.error.kind === 'hostKeyUnknown' ? state.error.offeredKey : null;
+    if (!offered)
+      throw new FailureError({
+        kind: 'noOfferedKey',
+        host: host.name,
+        message: 'The host is not waiting for its key to be trusted.',
+        nextStep: 'Check the host; it shows its key if that is not known.',
+      });
+    await trustHostKey({ path: this.#options.knownHostsPath, offered, confirmedFingerprint: fingerprint });
+    await this.#tryGather(hostId);
+    return this.view(hostId);
+  }
+
+  async provideSecret(hostId: string, secret: string): Promise<HostView> {
+    this.get(hostId);
+    await this.#options.secrets.set(hostId, secret);
+    await this.#tryGather(hostId);
+    return this.view(hostId);
+  }
+
+  /** Connects if necessary. Throws SshError. */
+  async connection(hostId: string, signal?: AbortSignal): Promise<HostConnection> {
+    const host = this.get(hostId);
+    const live = this.#live.get(hostId);
+    const target = await this.targets.of(host).catch((error: unknown) => {
+      if (error instanceof SshError) this.#sees(host, { kind: 'lost', error, retryAtUnixMs: null });
+      throw error;
+    });
+    const hasMoved = this.#live.get(hostId) !== live;
+    return hasMoved ? this.connection(hostId, signal) : this.#pool.connection(target, { signal, key: hostId });
+  }
+
+  /**
+   * Collects the current facts and stores them. `again`: does not ask for user and rights again if they were read a
+   * moment ago, because hosts log each refusal of sudo. Throws SshError, FailureError `badFacts`.
+   */
+  async gather(hostId: string, signal?: AbortSignal, options: { again?: boolean } = {}): Promise<GatheredFacts> {
+    try {
+      return await this.#ask(hostId, signal, options);
+    } catch (error) {
+      const live = this.#live.get(hostId);
+      if (live) live.reachability = withDoubt(live.reachability, failureOf(error), this.#options.clock());
+      this.#changed(hostId);
+      throw error;
+    }
+  }
+
+  async #ask(hostId: string, signal?: AbortSignal, { again = false } = {}): Promise<GatheredFacts> {
+    const { gathered: before = null, askedAllAtUnixMs = 0 } = this.#live.get(hostId) ?? {};
+    const isKnown = again && this.#options.clock() < askedAllAtUnixMs + KNOWN_FOR_MS;
+    const known = isKnown ? (before?.facts ?? null) : null;
+    const host = this.get(hostId);
+    const reached = await this.#link.reach(host, signal);
+    const askedAt = this.#options.clock();
+    const gathered = await reached.facts(known);
+    const answeredAt = gathered.facts.gatheredAtUnixMs;
+    const live = this.#live.get(hostId);
+    if (live) {
+      if (live.reachability.state !== 'reachable') this.#sees(host, reached.state());
+      live.gathered = gathered;
+      if (known === null) live.askedAllAtUnixMs = answeredAt;
+      // The script reads the clock at its end, so that time is closer to the answer than to the question.
+      live.clockOffsetMs = gathered.hostUnixMs === null ? null : offset(gathered.hostUnixMs, askedAt, answeredAt);
+    }
+    this.#options.store.putHost({ ...this.get(hostId), facts: gathered.facts, place: gathered.place });
+    this.#changed(hostId);
+    return gathered;
+  }
+
+  /** The last facts since the engine started. null: none. */
+  gathered(hostId: string): GatheredFacts | null {
+    return this.#live.get(hostId)?.gathered ?? null;
+  }
+
+  /** Throws FailureError `hostInUse` if the host has a node. */
+  async remove(hostId: string): Promise<void> {
+    const host = this.get(hostId);
+    const [member] = this.#options.store.listMembersOnHost(hostId);
+    if (member !== undefined) throw hostInUse(this.#options.store, host, member);
+    this.#live.get(hostId)?.unsubscribe();
+    this.#live.delete(hostId);
+    this.#pool.remove(hostId);
+    this.#options.store.removeHost(hostId);
+    await this.#options.secrets.delete(hostId);
+  }
+
+  close(): void {
+    for (const live of this.#live.values()) live.unsubscribe();
+    this.#pool.end();
+  }
+
+  /** Connects and collects facts. The host's reachability shows a failure. */
+  async #tryGather(hostId: string): Promise<void> {
+    try {
+      await this.gather(hostId);
+    } catch (error) {
+      this.#options.log.info({ host: hostId, failure: failureOf(error).message }, 'host not usable yet');
+    }
+  }
+
+  #observe(host: StoredHost): void {
+    const live: LiveHost = {
+      reachability: unknownReachability(this.#options.clock()),
+      gathered: null,
+      askedAllAtUnixMs: 0,
+      clockOffsetMs: null,
+      unsubscribe: () => undefined,
+    };
+    this.#live.set(host.hostId, live);
+    live.unsubscribe = this.#link.watch(host, (state) => this.#sees(host, state));
+  }
+
+  #sees(host: StoredHost, state: HostConnectionState): void {
+    const live = this.#live.get(host.hostId);
+    if (live === undefined) return;
+    const before = live.reachability;
+    const next = reachabilityOf(state, host.name, this.#options.clock());
+    const isNews = next.state !== before.state || next.failure?.message !== before.failure?.message;
+    if (isNews) live.reachability = { ...next, sinceUnixMs: sinceWhen(before, next) };
+    this.#changed(host.hostId);
+  }
+
+  #changed(hostId: string): void {
+    for (const listener of this.#listeners) listener(hostId);
+  }
+}
+
+function offset(hostUnixMs: number, askedAtUnixMs: number, answeredAtUnixMs: number): number {
+  return Math.round(hostUnixMs - (askedAtUnixMs + 3 * answeredAtUnixMs) / 4);
+}

@@ -1,0 +1,71 @@
+/**
+ * Stores passwords and passphrases in the desktop's keyring if the operator wants that. Uses the freedesktop.org
+ * Secret Service (GNOME Keyring, KWallet, KeePassXC) through libsecret's `secret-tool`. Secrets are passed through
+ * stdin and stdout, never as arguments.
+ */
+import { spawn } from 'node:child_process';
+import { desktop } from '../../state/computer/system.ts';
+import { memorySecretStore, type SecretStore } from './secrets.ts';
+
+const TOOL = 'secret-tool';
+/** Long enough for a person to unlock the keyring. */
+const TIMEOUT_MS = 60_000;
+const PROBE_TIMEOUT_MS = 3000;
+
+/** Uses the keyring if there is one, otherwise memory. */
+export async function keyringOrMemory(): Promise<SecretStore> {
+  if (!(await hasKeyring())) return memorySecretStore();
+  return { persistent: true, get: lookUp, set: store, delete: clear };
+}
+
+async function hasKeyring(): Promise<boolean> {
+  if (!desktop.usesSecretService || !process.env['DBUS_SESSION_BUS_ADDRESS']) return false;
+  try {
+    // This finds no secret. It prints an error only if there is no keyring.
+    const { stderr } = await run(['lookup', ...attributes('probe:')], { timeoutMs: PROBE_TIMEOUT_MS });
+    return stderr === '';
+  } catch {
+    return false;
+  }
+}
+
+function attributes(key: string): string[] {
+  return ['application', 'synod', 'secret', key];
+}
+
+/** null: there is no such secret, or the keyring stays locked. */
+async function lookUp(key: string): Promise<string | null> {
+  const { code, stdout } = await run(['lookup', ...attributes(key)]);
+  return code === 0 && stdout !== '' ? stdout : null;
+}
+
+async function store(key: string, secret: string): Promise<void> {
+  const { code, stderr } = await run(['store', `--label=Synod: ${key}`, ...attributes(key)], { stdin: secret });
+  if (code !== 0) throw new Error(`the keyring did not store it: ${stderr.trim() || `exit code ${code}`}`);
+}
+
+async function clear(key: string): Promise<void> {
+  await run(['clear', ...attributes(key)]);
+}
+
+interface Ended {
+  readonly code: number | null;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+/** Rejects if the tool is missing or does not end in time. */
+function run(words: readonly string[], { stdin = '', timeoutMs = TIMEOUT_MS } = {}): Promise<Ended> {
+  return new Promise((resolve, reject) => {
+    const child = spawn(TOOL, words, { stdio: 'pipe', timeout: timeoutMs, killSignal: 'SIGKILL' });
+    const output = { stdout: '', stderr: '' };
+    child.stdout.setEncoding('utf8').on('data', (text: string) => (output.stdout += text));
+    child.stderr.setEncoding('utf8').on('data', (text: string) => (output.stderr += text));
+    child.once('error', reject);
+    child.once('close', (code) =>
+      code === null ? reject(new Error(`${TOOL} did not exit`)) : resolve({ code, ...output }),
+    );
+    child.stdin.on('error', () => {});
+    child.stdin.end(stdin);
+  });
+}

@@ -1,0 +1,109 @@
+/**
+ * Tries a new login for a host before anything is changed. It is accepted only if it reaches the same machine. The
+ * proof is the host key: it must be known for the host's old address. Keys that are known for the new address do not
+ * count. If both machine ids are known, they must match as well. They alone prove nothing, because copies of a
+ * machine have the same id.
+ */
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { nodeAddressesOf } from '../../../contract/host-network.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import type { StoredHost } from '../../state/store/records.ts';
+import { knownHostName, type OfferedHostKey } from '../ssh/basics/known-hosts.ts';
+import { scriptFromStdin } from '../ssh/basics/shell-command.ts';
+import { SshError } from '../ssh/basics/ssh-error.ts';
+import type { SshTarget } from '../ssh/basics/target.ts';
+import type { HostConnection } from '../ssh/connection.ts';
+import { addKnownKeys, trustHostKey } from '../ssh/keys/host-keys.ts';
+import { refuseOtherKey } from './expected-key.ts';
+import { factsScript, type GatheredFacts, parseFacts } from './facts.ts';
+import type { HostTargets, KnownKeys } from './host-targets.ts';
+
+export interface NewLogin {
+  readonly before: StoredHost;
+  readonly wanted: StoredHost;
+  /** Password or passphrase. null: use the known one, or ask. */
+  readonly secret: string | null;
+  /** Fingerprint of the expected host key. null: refuse an unknown key. */
+  readonly fingerprint: string | null;
+}
+
+export interface NewLoginParts {
+  readonly target: SshTarget;
+  readonly connect: (target: SshTarget) => Promise<HostConnection>;
+  readonly targets: HostTargets;
+  readonly clock: () => number;
+}
+
+/** Throws SshError, FailureError `otherMachine`. */
+export async function logInAnew(login: NewLogin, parts: NewLoginParts): Promise<GatheredFacts> {
+  const { before, wanted } = login;
+  const known = await parts.targets.knownKeys(before);
+  const folder = await mkdtemp(join(tmpdir(), 'synod-'));
+  try {
+    const target = await targetFor(login, { ...parts, known, folder });
+    const connection = await parts.connect(target).catch(async (error: unknown) => {
+      await trustExpected(error, login, { known, target, own: parts.targets.ownKnownHosts(before) });
+      return parts.connect(target);
+    });
+    const options = { stdin: factsScript(nodeAddressesOf(wanted)) };
+    const { stdout } = await connection.exec(scriptFromStdin, options);
+    const gathered = parseFacts(stdout, { host: wanted.name, nowUnixMs: parts.clock() });
+    const [was, is] = [before.facts?.machineId ?? null, gathered.facts.machineId];
+    if (was !== null && is !== null && was !== is)
+      throw otherMachine(login, `its machine id is ${is}, and that of ${before.name} is ${was}`);
+    if (login.fingerprint !== null && known.lines.length > 0)
+      await refuseOtherKey({ name: before.name, known, connection }, login.fingerprint);
+    return gathered;
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
+/** If the host was seen before, trusts only its known keys. */
+async function targetFor(
+  { before }: NewLogin,
+  { target, known, folder }: NewLoginParts & { known: KnownKeys; folder: string },
+): Promise<SshTarget> {
+  const isUnseen = before.facts === null && known.lines.length === 0;
+  if (isUnseen || known.name === knownHostName(target)) return target;
+  const knownHostsPath = join(folder, 'known_hosts');
+  await addKnownKeys(knownHostsPath, before.hostId, known.lines);
+  return { ...target, knownHostsPath, hostKeyAlias: before.hostId };
+}
+
+/** If no key is known and this is the expected one, trusts it. Otherwise throws the error again, or `otherMachine`. */
+async function trustExpected(
+  error: unknown,
+  login: NewLogin,
+  { known, target, own }: { known: KnownKeys; target: SshTarget; own: string },
+): Promise<void> {
+  const { before, wanted, fingerprint } = login;
+  const offered = error instanceof SshError ? error.offeredKey : null;
+  // The key may belong to a jump host.
+  if (!offered || offered.address !== wanted.address || offered.port !== wanted.port) throw error;
+  const line = known.lines.find(({ keyType }) => keyType === offered.keyType) ?? known.lines[0];
+  if (line !== undefined && (error as SshError).kind !== 'hostKeyRevoked') {
+    const remove = `ssh-keygen -R '${known.name}' -f '${line.path}'`;
+    const reason = `its host key is ${say(offered)}, and line ${line.number} of ${line.path} has another one for ${before.name}`;
+    throw otherMachine(login, reason, ` If ${before.name} was given new host keys, remove the old one: ${remove}`);
+  }
+  if ((error as SshError).kind !== 'hostKeyUnknown' || offered.fingerprint !== fingerprint) throw error;
+  const trusted = { offered, confirmedFingerprint: fingerprint };
+  for (const path of new Set([own, target.knownHostsPath ?? own])) await trustHostKey({ ...trusted, path });
+}
+
+function say({ keyType, fingerprint }: OfferedHostKey): string {
+  return `${keyType} ${fingerprint}`;
+}
+
+function otherMachine({ before, wanted }: NewLogin, reason: string, also = ''): FailureError {
+  return new FailureError({
+    kind: 'otherMachine',
+    host: before.name,
+    message: `Another machine than ${before.name} answers at ${wanted.address} port ${wanted.port}: ${reason}. Nothing was changed.`,
+    nextStep: `Add that machine as a host of its own. Then replace the nodes of ${before.name} with new ones there.${also}`,
+    remedies: [{ kind: 'replaceNode' }],
+  });
+}

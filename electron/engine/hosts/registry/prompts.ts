@@ -1,0 +1,135 @@
+/**
+ * Questions to the person at the console: passphrases, passwords and one-time codes. A shell shows the open prompts
+ * and answers them. A question goes to the command that caused it and to all consoles; one that no command caused goes
+ * to everybody. If nobody is there, the login fails with what was missing. The answers are not kept here.
+ */
+import { randomUUID } from 'node:crypto';
+import type { Prompt } from '../../../contract/login.ts';
+import { type Caller, currentCaller, presentCallers } from '../../state/computer/caller.ts';
+
+export type PromptQuestion = Omit<Prompt, 'promptId'>;
+
+export interface PromptAnswer {
+  /** One answer per field. */
+  readonly answers: readonly string[];
+  /** The person wants to store it in the system's store for secrets. */
+  readonly keep: boolean;
+}
+
+/** How long to wait for an answer, in milliseconds. */
+const PATIENCE_MS = 180_000;
+
+interface Open {
+  readonly prompt: Prompt;
+  /** null: anybody may answer. */
+  asker: Caller | null;
+  readonly answer: Promise<PromptAnswer | null>;
+  readonly settle: (answer: PromptAnswer | null) => void;
+}
+
+const sees = (watcher: Caller | null, asker: Caller | null): boolean =>
+  asker === null || watcher === null || watcher === asker || watcher.isConsole;
+
+export class Prompts {
+  readonly #open = new Map<string, Open>();
+  readonly #watchers = new Map<() => void, Caller | null>();
+  #isClosed = false;
+
+  /** null: declined, nobody to ask, or no answer in time. If the same question is already open, shares its answer. */
+  async ask(question: PromptQuestion): Promise<PromptAnswer | null> {
+    const asker = currentCaller();
+    if (this.#isClosed || !this.#isHeard(asker)) return null;
+    const isSame = ({ prompt }: Open): boolean => prompt.kind === question.kind && prompt.about === question.about;
+    const present = [...this.#open.values()].find((open) => question.kind !== 'questions' && isSame(open));
+    if (present !== undefined) {
+      if (present.asker !== asker) {
+        present.asker = null;
+        this.#changed();
+      }
+      return await present.answer;
+    }
+    const prompt = { ...question, promptId: randomUUID() };
+    const { promise, resolve } = Promise.withResolvers<PromptAnswer | null>();
+    const timer = setTimeout(() => this.#settle(prompt.promptId, null), PATIENCE_MS);
+    timer.unref();
+    this.#open.set(prompt.promptId, { prompt, asker, answer: promise, settle: resolve });
+    this.#changed();
+    try {
+      return await promise;
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  /** Returns false if the prompt is not open. `answer` null: the person declines. */
+  answer(promptId: string, answer: PromptAnswer | null): boolean {
+    return this.#settle(promptId, answer);
+  }
+
+  /** The open prompts, now and after each change. When the last watcher leaves, open prompts are declined. */
+  watch(signal: AbortSignal | undefined): AsyncGenerator<Prompt[]> {
+    // A generator runs on behalf of whoever reads it.
+    return this.#watch(currentCaller(), signal);
+  }
+
+  async *#watch(caller: Caller | null, signal: AbortSignal | undefined): AsyncGenerator<Prompt[]> {
+    let wake = (): void => {};
+    let isStale = true;
+    const watcher = (): void => {
+      isStale = true;
+      wake();
+    };
+    this.#watchers.set(watcher, caller);
+    signal?.addEventListener('abort', watcher, { once: true });
+    try {
+      for (;;) {
+        if (signal?.aborted === true) return;
+        if (isStale) {
+          isStale = false;
+          yield [...this.#open.values()].filter(({ asker }) => sees(caller, asker)).map(({ prompt }) => prompt);
+        } else await new Promise<void>((resolve) => (wake = resolve));
+      }
+    } finally {
+      this.#watchers.delete(watcher);
+      signal?.removeEventListener('abort', watcher);
+      this.#declineUnheard();
+    }
+  }
+
+  /** The caller has left. Others may wait for the same login, so its questions go to them. */
+  dismiss(caller: Caller): void {
+    for (const [watcher, of] of this.#watchers) if (of === caller) this.#watchers.delete(watcher);
+    for (const open of this.#open.values()) if (open.asker === caller) open.asker = null;
+    this.#declineUnheard();
+    this.#changed();
+  }
+
+  /** A caller who can answer counts before it watches, because logins begin when it arrives. */
+  #isHeard(asker: Caller | null): boolean {
+    const listeners = [...this.#watchers.values(), ...[...presentCallers].filter(({ canAnswer }) => canAnswer)];
+    return listeners.some((listener) => sees(listener, asker));
+  }
+
+  #declineUnheard(): void {
+    for (const [promptId, { asker }] of this.#open) if (!this.#isHeard(asker)) this.#settle(promptId, null);
+  }
+
+  /** Declines all open prompts, and later ones. */
+  close(): void {
+    this.#isClosed = true;
+    for (const promptId of this.#open.keys()) this.#settle(promptId, null);
+  }
+
+  #settle(promptId: string, answer: PromptAnswer | null): boolean {
+    const open = this.#open.get(promptId);
+    if (open === undefined) return false;
+    this.#open.delete(promptId);
+    open.settle(answer);
+    this.#changed();
+    return true;
+  }
+
+  #changed(): void {
+    for (const watcher of this.#watchers.keys()) watcher();
+  }
+}

@@ -1,0 +1,62 @@
+/** Derives a host's reachability from its connection. */
+import type { Failure, HostView } from '../../../contract/model.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+import { SshError } from '../ssh/basics/ssh-error.ts';
+import type { HostConnectionState } from '../ssh/connection.ts';
+
+export type Reachability = HostView['reachability'];
+
+export function unknownReachability(nowUnixMs: number): Reachability {
+  return { state: 'unknown', sinceUnixMs: nowUnixMs, offeredKey: null, failure: null };
+}
+
+/** Several failed attempts in a row count as one outage. */
+export function sinceWhen(before: Reachability, next: Reachability): number {
+  const isOneTime = [before, next].every(({ state }) => state !== 'reachable' && state !== 'unknown');
+  return isOneTime ? before.sinceUnixMs : next.sinceUnixMs;
+}
+
+/** For a host that accepts the login but cannot be used. The login must be fixed. */
+export function withDoubt(before: Reachability, failure: Failure, nowUnixMs: number): Reachability {
+  const isUseless = ['authFailed', 'commandFailed', 'badFacts'].includes(failure.kind);
+  if (before.state !== 'reachable' || !isUseless) return before;
+  return { state: 'authFailed', sinceUnixMs: nowUnixMs, offeredKey: null, failure };
+}
+
+export function reachabilityOf(state: HostConnectionState, host: string, nowUnixMs: number): Reachability {
+  const at = { sinceUnixMs: nowUnixMs, offeredKey: null, failure: null };
+  switch (state.kind) {
+    case 'idle':
+      return { ...at, state: 'unknown' };
+    case 'connecting':
+      return { ...at, state: 'connecting' };
+    case 'connected':
+      return { ...at, state: 'reachable' };
+    case 'lost': {
+      const { error } = state;
+      const key = error.kind === 'hostKeyUnknown' ? error.offeredKey : null;
+      return {
+        ...at,
+        state: lostState(error.kind),
+        offeredKey: key === null ? null : { keyType: key.keyType, fingerprint: key.fingerprint, ...jumpHostOf(error) },
+        failure: { ...failureOf(error), host },
+      };
+    }
+  }
+}
+
+/** The jump host at which the connection failed, if any. */
+function jumpHostOf(error: SshError): { jumpHost?: string } {
+  let first = error;
+  while (first.cause instanceof SshError) first = first.cause;
+  return first === error ? {} : { jumpHost: first.host };
+}
+
+function lostState(kind: string): Reachability['state'] {
+  if (kind === 'hostKeyUnknown') return 'hostKeyUnknown';
+  if (kind === 'hostKeyChanged' || kind === 'hostKeyRevoked') return 'hostKeyChanged';
+  // Different failures with one meaning for the operator: the login must be fixed.
+  return ['authFailed', 'keyFileUnreadable', 'passphraseNeeded', 'badConfiguration', 'noSshClient'].includes(kind)
+    ? 'authFailed'
+    : 'unreachable';
+}

@@ -1,0 +1,105 @@
+/**
+ * A connection that is opened on a host and carried over SSH. The host's Node runtime runs a few lines that join a
+ * socket to its standard streams. So it needs no port forwarding, which many servers forbid, and works with nodes of
+ * every release.
+ */
+import { Duplex, PassThrough } from 'node:stream';
+import { Patience } from '../../../../cluster-node/basics/patience.ts';
+import { hostLayout, hostPlace, type PlaceName } from '../../../../cluster-node/contract/host-layout.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+import { type ShellCommand, sh } from '../ssh/basics/shell-command.ts';
+import type { HostChannel } from '../ssh/host-channel.ts';
+
+/** Where the relay connects to. Relative paths are below the login's home folder. */
+export type RelayTarget =
+  | { readonly path: string }
+  /** `tlsDir`: the relay speaks TLS, with the peer certificate in this folder. Missing: it passes the bytes on. */
+  | { readonly host: string; readonly port: number; readonly tlsDir?: string };
+
+/** Tries the targets in its argument until one accepts, and writes that one's position as the first byte. */
+const RELAY = `const targets = JSON.parse(process.argv[1]);
+const end = (error) => { if (error) console.error(error.message); process.stdin.destroy(); };
+(function attempt(at) {
+  const { tlsDir, ...to } = targets[at];
+  const read = (name) => require("fs").readFileSync(tlsDir + "/" + name);
+  const keys = () => ({ ca: read("ca.pem"), cert: read("peer.pem"), key: read("peer.key"), ALPNProtocols: ["h2"] });
+  let far;
+  try { far = tlsDir ? require("tls").connect({ ...to, ...keys() }) : require("net").connect(to); } catch (error) { return end(error); }
+  const timer = setTimeout(() => setImmediate(() => far.connecting && far.destroy(new Error("the port gives its own host no reply"))), 2000).unref();
+  far.on("error", (error) => (targets[at + 1] ? attempt(at + 1) : end(error)));
+  far.on("connect", () => {
+    clearTimeout(timer);
+    targets.length = 0;
+    process.stdout.write(Buffer.of(at));
+    process.stdin.pipe(far.setNoDelay().on("close", () => end())).pipe(process.stdout);
+  });
+})(0);`.replaceAll(/\n\s*/g, ' ');
+
+/** For the login, and again for a relay that starts without using the CPU. */
+const OPEN_WITHIN_MS = 15_000;
+const SAID_AT_MOST = 500;
+
+export function relayCommand(
+  { place, runtimeVersion }: { readonly place: PlaceName; readonly runtimeVersion: string },
+  targets: readonly RelayTarget[],
+): ShellCommand {
+  const words = ['-e', RELAY, JSON.stringify(targets)];
+  return place === 'system'
+    ? sh`cd / && exec ${hostPlace('system').runtime(runtimeVersion)} ${words}`
+    : sh`cd "$HOME" && exec ${hostLayout.runtime(runtimeVersion)} ${words}`;
+}
+
+interface Relay {
+  /** Its streams as one. It fails with what the host said. */
+  readonly stream: Duplex;
+  /** Position of the target that accepted. */
+  readonly targetAt: number;
+}
+
+/** Resolves when a target has accepted. The signal aborts only the opening. */
+export function openRelay(start: (signal: AbortSignal) => Promise<HostChannel>, signal: AbortSignal): Promise<Relay> {
+  const [sent, received] = [new PassThrough(), new PassThrough()];
+  const stream = Duplex.from({ writable: sent, readable: received });
+  const { promise, resolve, reject } = Promise.withResolvers<Relay>();
+  const closed = new AbortController();
+  const giveUp = () => stream.destroy(new Error('the attempt was given up'));
+  let measureCpu: HostChannel['measureCpu'];
+  const onLate = () => stream.destroy(new Error(`no connection within ${OPEN_WITHIN_MS} ms`));
+  const patience = new Patience(OPEN_WITHIN_MS, onLate, { measure: async () => (await measureCpu?.()) ?? null });
+  const stopWaiting = () => {
+    patience.stop();
+    signal.removeEventListener('abort', giveUp);
+  };
+  stream.on('error', reject).on('close', () => {
+    stopWaiting();
+    closed.abort();
+  });
+  const carry = async () => {
+    signal.throwIfAborted();
+    signal.addEventListener('abort', giveUp);
+    const channel = await start(closed.signal);
+    if (closed.signal.aborted) return channel.close();
+    patience.progress();
+    measureCpu = channel.measureCpu;
+    stream.on('close', () => channel.close());
+    let said = '';
+    let isOpen = false;
+    channel.stderr.on('data', (chunk: Buffer) => (said = `${said}${chunk.toString()}`.slice(-SAID_AT_MOST)));
+    for (const one of [channel.stdin, channel.stdout]) one.on('error', (error: Error) => stream.destroy(error));
+    sent.pipe(channel.stdin);
+    channel.stdout.once('data', (first: Buffer) => {
+      isOpen = true;
+      stopWaiting();
+      received.write(first.subarray(1));
+      channel.stdout.pipe(received, { end: false });
+      resolve({ stream, targetAt: first.readUInt8(0) });
+    });
+    const drained = new Promise((resolve) => channel.stdout.once('end', resolve).once('close', resolve));
+    const [{ error }] = await Promise.all([channel.exited, drained]);
+    if (error !== null) throw error;
+    if (said.trim() !== '' || !isOpen) throw new Error(said.trim() || 'the relay on the host ended at once');
+    received.end();
+  };
+  carry().catch((cause: unknown) => stream.destroy(new Error(failureOf(cause).message, { cause })));
+  return promise;
+}

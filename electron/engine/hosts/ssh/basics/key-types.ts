@@ -1,0 +1,17 @@
+/** A host refuses a key of a forbidden type just as an unknown one. This tells the two apart as far as possible. */
+import { listed } from '../../../../../cluster-node/contract/wording.ts';
+
+export const MAY_REFUSE_ED25519 =
+  'If the key is there, the host may forbid its type, as FIPS mode forbids Ed25519: use one from `ssh-keygen -t ecdsa`.';
+
+/** `announced`: the host's algorithms for logins. OpenSSH before 9.6 also announces those that it forbids. */
+export function adviceOnRefusedKeys(types: readonly string[], announced: readonly string[] | null): string {
+  const accepted = [...new Set(announced?.map((one) => one.replace(/^rsa-sha2-\d+$/, 'ssh-rsa')))].filter(
+    (one) => !one.includes('@'),
+  );
+  if (accepted.length > 0 && types.length > 0 && !types.some((type) => accepted.includes(type)))
+    return `The host accepts no key of the type ${listed(types, 'or')}. Give one of the type ${listed(accepted, 'or')}, and put its public key into ~/.ssh/authorized_keys there.`;
+  const usual =
+    'Check the user name, and put the public key into ~/.ssh/authorized_keys on the host or give another key.';
+  return types.includes('ssh-ed25519') ? `${usual} ${MAY_REFUSE_ED25519}` : usual;
+}

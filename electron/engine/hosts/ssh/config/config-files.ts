@@ -1,0 +1,120 @@
+/**
+ * Reads ssh_config files into one list of lines, with included files in their place. A snapshot finds the lines that
+ * can concern a host without visiting the blocks of other hosts, so that listing all hosts takes linear time.
+ */
+import { isAbsolute } from 'node:path';
+import { systemSshDir } from '../../../state/computer/folders.ts';
+import { ConfigError } from './config-error.ts';
+import { expandPath, type TokenValues } from './tokens.ts';
+import { argumentsOf, type ConfigLine, configLines } from './words.ts';
+import type { ConfigWorld } from './world.ts';
+
+/** Like ssh. Also ends files that include themselves. */
+export const MAX_INCLUDE_DEPTH = 16;
+
+/** An Include with such a token names other files for each host. */
+const TOKEN_OF_HOST = /%[Chjknpr]/;
+const NO_HOST: TokenValues = { hostName: '', originalHost: '', hostKeyAlias: null, port: 22, user: '', jumpHost: '' };
+
+interface Source {
+  readonly path: string;
+  readonly kind: 'user' | 'system';
+  readonly depth: number;
+  /** The Host or Match line that must apply for this one to count. null: there is none. */
+  readonly under: FileLine | null;
+}
+
+export interface FileLine extends ConfigLine, Source {
+  /** Only hosts whose name begins with one of these can match the Host lines that this line is, or is under. */
+  prefixes: readonly string[];
+}
+
+/** The environment with the configuration as it was at one moment. It reads each file once. */
+export interface ConfigSnapshot extends ConfigWorld {
+  /** Names in the user's Host lines, without patterns, in file order. */
+  readonly aliases: readonly string[];
+  /** In file order. */
+  readonly linesFor: (host: string) => FileLine[];
+}
+
+/** Throws ConfigError. */
+export async function snapshotOf(world: ConfigWorld | ConfigSnapshot): Promise<ConfigSnapshot> {
+  if ('linesFor' in world) return world;
+  const lines: FileLine[] = [];
+  for (const file of world.files) await readLines({ ...file, depth: 0, under: null }, world, lines);
+  const names = lines.flatMap((line) => (line.keyword === 'host' && line.kind === 'user' ? wordsOf(line) : []));
+  const version = once(world.sshVersion);
+  return {
+    ...world,
+    read: once(world.read),
+    sshVersion: () => version(''),
+    aliases: [...new Set(names)].filter((name) => !/[*?!]/.test(name)),
+    linesFor: indexOf(lines),
+  };
+}
+
+function once<T>(find: (key: string) => T): (key: string) => T {
+  const found = new Map<string, T>();
+  return (key) => {
+    const value = found.get(key) ?? find(key);
+    found.set(key, value);
+    return value;
+  };
+}
+
+function indexOf(lines: readonly FileLine[]): ConfigSnapshot['linesFor'] {
+  // Like ssh, heeds `Match final` even in a file that is included for other hosts.
+  const prefixesOf = ({ keyword, prefixes }: FileLine) =>
+    keyword === 'match' || keyword === 'include' ? [''] : prefixes;
+  const entries = lines.flatMap((line, at) => prefixesOf(line).map((prefix) => ({ prefix, line, at })));
+  const byPrefix = Map.groupBy(entries, ({ prefix }) => prefix);
+  return (host) => {
+    const found = Array.from(
+      { length: host.length + 1 },
+      (_, length) => byPrefix.get(host.slice(0, length)) ?? [],
+    ).flat();
+    return [...new Set(found.sort((a, b) => a.at - b.at).map(({ line }) => line))];
+  };
+}
+
+async function readLines(source: Source, world: ConfigWorld, into: FileLine[]): Promise<void> {
+  let block = source.under;
+  for (const written of configLines((await world.read(source.path)) ?? '')) {
+    const beginsBlock = written.keyword === 'host' || written.keyword === 'match';
+    const under: FileLine | null = beginsBlock ? source.under : block;
+    const line: FileLine = { ...written, ...source, under, prefixes: under?.prefixes ?? [''] };
+    if (line.keyword === 'host') {
+      const own = wordsOf(line).flatMap((word) => (word.startsWith('!') ? [] : word.split(/[*?]/, 1)));
+      if (!own.includes('')) line.prefixes = own;
+    }
+    if (beginsBlock) block = line;
+    if (line.keyword === 'include' && !TOKEN_OF_HOST.test(line.rest)) await readIncluded(line, NO_HOST, world, into);
+    else into.push(line);
+  }
+}
+
+/** Adds the lines of the files that an Include line names. Throws ConfigError. */
+export async function readIncluded(line: FileLine, tokens: TokenValues, world: ConfigWorld, into: FileLine[]) {
+  const { kind, depth, under } = line;
+  const folder = kind === 'user' ? `${world.home}/.ssh` : systemSshDir();
+  for (const pattern of wordsOf(line)) {
+    let path: string;
+    try {
+      path = expandPath(pattern, tokens, world);
+    } catch (error) {
+      // Like ssh, ignores a path with a variable that is not set.
+      if (pattern.includes('${')) continue;
+      throw ConfigError.at(line, error);
+    }
+    for (const found of await world.glob(isAbsolute(path) ? path : `${folder}/${path}`)) {
+      if (depth === MAX_INCLUDE_DEPTH) throw new ConfigError(`too many nested Includes, more than ${depth}`, line);
+      await readLines({ path: found, kind, depth: depth + 1, under }, world, into);
+    }
+  }
+}
+
+export function wordsOf(line: FileLine): string[] {
+  const words = argumentsOf(line.rest);
+  if (words === null) throw new ConfigError('a quote is not closed', line);
+  return words;
+}

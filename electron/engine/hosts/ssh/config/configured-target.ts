@@ -1,0 +1,143 @@
+/** Determines from the SSH configuration how Synod logs in to a host and its jump hosts. */
+import { usualSshAgent } from '../../../state/computer/programs.ts';
+import { SshError } from '../basics/ssh-error.ts';
+import {
+  type AuthChoice,
+  type LoginSecrets,
+  type OpenSshLogin,
+  type SshAuth,
+  type SshTarget,
+  type Transport,
+  usualKeyFiles,
+  type Way,
+} from '../basics/target.ts';
+import { ConfigError } from './config-error.ts';
+import { formatJumps } from './jumps.ts';
+import { onlyForOpenSsh } from './only-openssh.ts';
+import { resolveSettings, type SshOverrides, type SshSettings } from './settings.ts';
+import { expandTilde } from './tokens.ts';
+import type { ConfigWorld } from './world.ts';
+
+export interface TargetWish {
+  /** The host's name for ssh: an alias in the configuration, or an address. */
+  alias: string;
+  /** Name in the fleet. */
+  name?: string | undefined;
+  overrides: SshOverrides;
+  auth: AuthChoice;
+  /** Default: `builtin`. */
+  transport?: Transport | undefined;
+}
+
+/** Maximum number of jump hosts. Also ends a chain that leads back to itself. */
+const MAX_HOPS = 8;
+
+/** Throws SshError `badConfiguration`. */
+export async function configuredTarget(
+  wish: TargetWish,
+  secrets: LoginSecrets,
+  world: ConfigWorld,
+): Promise<SshTarget> {
+  const { auth: given } = wish;
+  const auth = given.kind === 'key' ? { ...given, path: expandTilde(given.path, world) } : given;
+  try {
+    return await targetOf({ ...wish, auth }, { secrets, world, hops: 0, transport: wish.transport ?? 'builtin' });
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    throw new SshError({
+      kind: 'badConfiguration',
+      host: wish.name ?? wish.alias,
+      problem: `the SSH configuration of this computer cannot be used for it: ${error.message}`,
+      nextStep: `Correct it (ssh -G '${wish.alias}' shows what ssh reads) and check the host again; the host was not contacted.`,
+      cause: error,
+    });
+  }
+}
+
+interface Parts {
+  secrets: LoginSecrets;
+  world: ConfigWorld;
+  /** Number of jump hosts between the requested host and this one. */
+  hops: number;
+  /** Transport of the requested host, which also applies to its jump hosts. */
+  transport: Transport;
+}
+
+async function targetOf(wish: TargetWish, parts: Parts): Promise<SshTarget> {
+  const settings = await resolveSettings(wish.alias, wish.overrides, parts.world);
+  const { hostName, port, user, serverAliveIntervalS: aliveS, connectTimeoutS } = settings;
+  return {
+    name: wish.name,
+    address: hostName,
+    port,
+    user,
+    auth: authOf(wish.auth, settings, parts),
+    via: await wayOf(settings, parts),
+    hostKeyAlias: settings.hostKeyAlias ?? undefined,
+    knownHostsPaths: [...settings.userKnownHostsFiles, ...settings.globalKnownHostsFiles],
+    revokedKeysPaths: settings.revokedHostKeysFiles,
+    hostKeyAlgorithms: settings.hostKeyAlgorithms ?? undefined,
+    connectTimeoutMs: connectTimeoutS === null ? undefined : connectTimeoutS * 1000,
+    // For ssh, 0 means never. The console must notice dead hosts, so it uses its own interval then.
+    keepaliveIntervalMs: aliveS === null || aliveS === 0 ? undefined : aliveS * 1000,
+    keepaliveCountMax: aliveS === null || aliveS === 0 ? undefined : Math.max(1, settings.serverAliveCountMax),
+    addressFamily: settings.addressFamily ?? undefined,
+    localAddress: settings.bindAddress ?? undefined,
+    ...(parts.transport === 'openssh' ? { openSsh: openSshLogin(wish, parts) } : {}),
+    refusal: settings.refusal ?? undefined,
+    passedOver: settings.unknownCriteria,
+    unknownKeywords: settings.unknownKeywords,
+    onlyOpenSsh: (await onlyForOpenSsh(wish.auth, settings, parts.world)) ?? undefined,
+  };
+}
+
+function openSshLogin(wish: TargetWish, { world, secrets }: Parts): OpenSshLogin {
+  return { alias: wish.alias, configPaths: world.files.map(({ path }) => path), auth: wish.auth, secrets };
+}
+
+/** Like ssh: connects through the last jump host, which is reached through the others. */
+async function wayOf(settings: SshSettings, parts: Parts): Promise<Way | undefined> {
+  const { proxyJump, proxyCommand } = settings;
+  if (proxyCommand !== null) return { kind: 'command', command: proxyCommand };
+  const last = proxyJump.at(-1);
+  if (last === undefined) return undefined;
+  if (parts.hops >= MAX_HOPS) throw new ConfigError(`ProxyJump: more than ${MAX_HOPS} jump hosts, or a loop`);
+  const before = proxyJump.slice(0, -1);
+  const overrides: SshOverrides = {
+    user: last.user ?? undefined,
+    port: last.port ?? undefined,
+    proxyJump: before.length === 0 ? undefined : formatJumps(before),
+  };
+  const wish: TargetWish = { alias: last.host, name: last.host, overrides, auth: { kind: 'default' } };
+  return { kind: 'jump', hop: await targetOf(wish, { ...parts, hops: parts.hops + 1 }) };
+}
+
+function authOf(choice: AuthChoice, settings: SshSettings, { secrets, world }: Parts): SshAuth[] {
+  // With different jump hosts, the same address may be a different host.
+  const { proxyJump, proxyCommand } = settings;
+  const via =
+    proxyJump.length > 0 ? ` via ${formatJumps(proxyJump)}` : proxyCommand === null ? '' : ` by ${proxyCommand}`;
+  const login = `${settings.user}@${settings.hostName}:${settings.port}${via}`;
+  const key = (path: string): SshAuth => ({ kind: 'key', path, passphrase: secrets.passphrase(path) });
+  const password: SshAuth = { kind: 'password', password: secrets.password(login) };
+  const questions: SshAuth = { kind: 'interactive', answer: secrets.answer(login) };
+  const socket = settings.identityAgent ?? usualSshAgent(world.environment) ?? 'none';
+  switch (choice.kind) {
+    case 'key':
+      return [key(choice.path)];
+    case 'agent':
+      return [{ kind: 'agent', socket: socket === 'none' ? '' : socket }];
+    case 'password':
+      return [password];
+    case 'default': {
+      const { methods, identitiesOnly } = settings;
+      const files = settings.identityFiles ?? usualKeyFiles(world.home);
+      const agent: SshAuth[] = socket === 'none' ? [] : [{ kind: 'agent', socket, first: files, only: identitiesOnly }];
+      return [
+        ...(methods.publicKey ? [...agent, ...files.map(key)] : []),
+        ...(methods.keyboardInteractive ? [questions] : []),
+        ...(methods.password ? [password] : []),
+      ];
+    }
+  }
+}

@@ -1,0 +1,245 @@
+/**
+ * Evaluates ssh_config files for one host: which blocks apply (Host, Match), and which value comes first.
+ * `settings.ts` interprets the values. Like OpenSSH, reads the files a second time if they contain `Match final`.
+ *
+ * Less strict than ssh in one point: only warns of unknown keywords, and does not check lines in blocks that do not
+ * apply. So it accepts configurations for newer versions of OpenSSH.
+ */
+
+import { encodingProblem } from '../../../../contract/text-file.ts';
+import { matchesPattern, matchesPatternList } from '../basics/patterns.ts';
+import { ConfigError, located } from './config-error.ts';
+import { type ConfigSnapshot, type FileLine, readIncluded, wordsOf } from './config-files.ts';
+import { isOnNetwork } from './networks.ts';
+import { otherKeywords } from './other-keywords.ts';
+import { expandHostName, expandTokens } from './tokens.ts';
+
+/**
+ * `word`: one word. `words`: several words on one line. `each`: one word on each of several lines. `rest`: the whole
+ * rest of the line.
+ */
+const keywords: Readonly<Record<string, 'word' | 'words' | 'each' | 'rest'>> = {
+  addressfamily: 'word',
+  bindaddress: 'word',
+  canonicaldomains: 'words',
+  canonicalizefallbacklocal: 'word',
+  canonicalizehostname: 'word',
+  canonicalizemaxdots: 'word',
+  certificatefile: 'each',
+  connecttimeout: 'word',
+  globalknownhostsfile: 'words',
+  hostkeyalgorithms: 'word',
+  hostkeyalias: 'word',
+  hostname: 'word',
+  identitiesonly: 'word',
+  identityagent: 'word',
+  identityfile: 'each',
+  ignoreunknown: 'word',
+  kbdinteractiveauthentication: 'word',
+  passwordauthentication: 'word',
+  pkcs11provider: 'word',
+  port: 'word',
+  proxycommand: 'rest',
+  proxyjump: 'rest',
+  pubkeyauthentication: 'word',
+  refuseconnection: 'word',
+  revokedhostkeys: 'words',
+  serveralivecountmax: 'word',
+  serveraliveinterval: 'word',
+  stricthostkeychecking: 'word',
+  tag: 'word',
+  user: 'word',
+  userknownhostsfile: 'words',
+};
+
+const olderNames: Readonly<Record<string, string>> = {
+  challengeresponseauthentication: 'kbdinteractiveauthentication',
+  skeyauthentication: 'kbdinteractiveauthentication',
+  tisauthentication: 'kbdinteractiveauthentication',
+  dsaauthentication: 'pubkeyauthentication',
+  smartcarddevice: 'pkcs11provider',
+};
+
+/** Match criteria that may have an empty value. */
+const MAY_BE_EMPTY = new Set(['tagged', 'command']);
+
+/** Values by keyword (lower case), in file order. Except for `each`, only the words of the first line that applies. */
+export type RawSettings = Map<string, string[]>;
+
+export class Evaluation {
+  readonly settings: RawSettings;
+  /** The files contain `Match final`, so they must be read again with the final host name. */
+  wantsFinalPass = false;
+  /** Criteria of newer OpenSSH versions, with file and line. Their blocks were ignored. */
+  readonly unknownCriteria = new Set<string>();
+  /** Lines for this host whose keyword ssh does not know. They were ignored. */
+  readonly unknownKeywords = new Set<string>();
+  /** The Host and Match lines that apply. */
+  readonly #applying = new Set<FileLine>();
+  readonly #originalHost: string;
+  readonly #world: ConfigSnapshot;
+  /** The final host name. null: in the first pass. */
+  readonly #finalHost: string | null;
+
+  /** `settings`: values from the command line or the first pass, which take precedence. */
+  constructor(asked: { host: string; settings: RawSettings; finalHost: string | null }, world: ConfigSnapshot) {
+    this.#originalHost = asked.host;
+    this.settings = asked.settings;
+    this.#finalHost = asked.finalHost;
+    this.#world = world;
+  }
+
+  async run(lines = this.#world.linesFor(this.#finalHost ?? this.#originalHost)): Promise<void> {
+    for (const line of lines) {
+      try {
+        await this.#heed(line, line.under === null || this.#applying.has(line.under));
+      } catch (error) {
+        throw ConfigError.at(line, error);
+      }
+    }
+  }
+
+  async #heed(line: FileLine, mayApply: boolean): Promise<void> {
+    if (line.keyword === 'host' || line.keyword === 'match') {
+      const holds = line.keyword === 'host' ? this.#isHost(wordsOf(line)) : await this.#matches(line, mayApply);
+      if (holds && mayApply) this.#applying.add(line);
+    } else if (line.keyword === 'include') {
+      const included: FileLine[] = [];
+      await readIncluded(line, this.#tokens(), this.#world, included);
+      await this.run(included);
+    } else if (mayApply) this.#set(line);
+  }
+
+  /** Compares the requested name, or the final one in the last pass. */
+  #isHost(patterns: readonly string[]): boolean {
+    const name = this.#finalHost ?? this.#originalHost;
+    if (patterns.some((one) => one.startsWith('!') && matchesPattern(one.slice(1), name))) return false;
+    const matching = patterns.filter((one) => !one.startsWith('!') && matchesPattern(one, name));
+    assertDecoded(matching);
+    return matching.length > 0;
+  }
+
+  #set(line: FileLine): void {
+    const name = olderNames[line.keyword] ?? line.keyword;
+    const kind = keywords[name];
+    if (kind === undefined) return this.#passOver(line);
+    const words = wordsOf(line);
+    assertDecoded(words);
+    if (kind === 'rest') {
+      this.#setProxy(name, line.rest.replace(/^[ \t=]+/, ''));
+      return;
+    }
+    const [first] = words;
+    if (first === undefined || first === '') throw new ConfigError(`${line.keyword} has no value`);
+    if (kind !== 'words' && words.length > 1) throw new ConfigError(`${line.keyword} takes one value`);
+    const present = this.settings.get(name);
+    if (present === undefined) this.settings.set(name, kind === 'words' ? words : [first]);
+    else if (kind === 'each' && !present.includes(first)) present.push(first);
+  }
+
+  #passOver(line: FileLine): void {
+    const ignored = this.settings.get('ignoreunknown')?.[0]?.toLowerCase() ?? '';
+    if (otherKeywords.has(line.keyword) || matchesPatternList(ignored, line.keyword)) return;
+    this.unknownKeywords.add(located(line, `"${line.written}" is no keyword of ssh_config, so the line is ignored`));
+  }
+
+  /**
+   * ProxyJump and ProxyCommand exclude each other, so the first one counts. But after `ProxyJump none`, a
+   * ProxyCommand still applies.
+   */
+  #setProxy(name: string, value: string): void {
+    const jump = this.settings.get('proxyjump')?.[0];
+    const isOpen = jump === undefined || (name === 'proxycommand' && jump.toLowerCase() === 'none');
+    if (this.settings.has('proxycommand') || !isOpen) return;
+    this.settings.set(name, [name === 'proxyjump' ? value.replace(/#.*$/, '').trimEnd() : value]);
+  }
+
+  async #matches(line: FileLine, mayApply: boolean): Promise<boolean> {
+    const words = wordsOf(line);
+    let holds = mayApply;
+    let count = 0;
+    for (let at = 0; at < words.length; at++) {
+      // `host db1`, `host=db1` and `host = db1` mean the same.
+      const [, not, name = '', value] = /^(!?)([^=]*)(?:=([\s\S]*))?$/.exec(words[at] ?? '') ?? [];
+      const criterion = name.toLowerCase();
+      const negated = not === '!';
+      if (criterion === 'all') {
+        if (count > 1 || at + 1 < words.length) throw new ConfigError('"all" cannot be combined with other criteria');
+        return holds && !negated;
+      }
+      count += 1;
+      if (criterion === 'final' || criterion === 'canonical') {
+        this.wantsFinalPass ||= criterion === 'final' && !negated;
+        if ((this.#finalHost !== null) === negated) holds = false;
+        continue;
+      }
+      if (value === undefined && words[at + 1] === '=') at += 1;
+      const argument = value ?? words[++at];
+      if (argument === undefined || (argument === '' && !MAY_BE_EMPTY.has(criterion)))
+        throw new ConfigError(`Match ${criterion} has no value`);
+      // Like ssh, does not run the command if the result is already known.
+      if (criterion === 'exec' && !holds) continue;
+      const held = await this.#holds(criterion, argument);
+      if (held === null && holds) this.unknownCriteria.add(located(line, `Match ${criterion}`));
+      if (held === null || held === negated) holds = false;
+    }
+    if (words.length === 0) throw new ConfigError('Match has no criteria');
+    return holds;
+  }
+
+  /** null: unknown criterion. */
+  async #holds(criterion: string, argument: string): Promise<boolean | null> {
+    const { localUser } = this.#world;
+    const tokens = this.#tokens();
+    switch (criterion) {
+      case 'host':
+        return matchesPatternList(argument.toLowerCase(), tokens.hostName.toLowerCase());
+      case 'originalhost':
+        return matchesPatternList(argument.toLowerCase(), this.#originalHost.toLowerCase());
+      case 'user':
+        return matchesPatternList(argument, tokens.user);
+      case 'localuser':
+        return matchesPatternList(argument, localUser);
+      case 'exec':
+        return await this.#world.succeeds(expandTokens(argument, tokens, this.#world));
+      case 'tagged':
+        return matchesOrEmpty(argument, this.settings.get('tag')?.[0] ?? '');
+      case 'localnetwork':
+        return isOnNetwork(argument, this.#world.addresses);
+      // Synod only runs its own commands, which no configuration mentions.
+      case 'sessiontype':
+        return matchesPatternList(argument, 'exec');
+      case 'command':
+        return false;
+      case 'version':
+        return matchesPatternList(argument, await this.#world.sshVersion());
+      default:
+        return null;
+    }
+  }
+
+  /** Token values from the settings read so far. */
+  #tokens() {
+    const first = (name: string): string | undefined => this.settings.get(name)?.[0];
+    const named = first('hostname');
+    return {
+      hostName:
+        this.#finalHost ?? (named === undefined ? this.#originalHost : expandHostName(named, this.#originalHost)),
+      originalHost: this.#originalHost,
+      hostKeyAlias: first('hostkeyalias') ?? null,
+      port: Number(first('port') ?? 22),
+      user: first('user') ?? this.#world.localUser,
+      jumpHost: '',
+    };
+  }
+}
+
+/** An empty text only matches an empty pattern. */
+function matchesOrEmpty(pattern: string, text: string): boolean {
+  return text === '' ? pattern === '' : matchesPatternList(pattern, text);
+}
+
+function assertDecoded(words: readonly string[]): void {
+  const problem = encodingProblem(words.join(''));
+  if (problem !== null) throw new ConfigError(problem);
+}

@@ -1,0 +1,89 @@
+/**
+ * Opens private keys in all formats that ssh supports. ssh2 does not read PKCS #8 ("BEGIN PRIVATE KEY"), which clouds
+ * and openssl use, or files with other text around the key. Those are converted in memory.
+ */
+import { createPrivateKey, type KeyObject, randomBytes } from 'node:crypto';
+import ssh2 from 'ssh2';
+import { decodeText } from '../../../../contract/text-file.ts';
+
+/** `key`: text that ssh2 can read, with `passphrase` if it is encrypted. */
+export type OpenedKey =
+  | { readonly kind: 'open'; readonly key: Buffer; readonly passphrase: string | undefined }
+  /** The passphrase is missing or wrong. */
+  | { readonly kind: 'locked' }
+  | { readonly kind: 'unusable'; readonly cause: Error };
+
+export function openKey(file: Buffer, passphrase?: string): OpenedKey {
+  // A key that was pasted from a ticket or a YAML file is indented. PuTTY's format signs its own text, so it stays.
+  const isPutty = file.includes('PuTTY-User-Key-File');
+  const text = isPutty
+    ? file
+    : Buffer.from(
+        decodeText(file)
+          .replace(/^[^\S\n]+|(?<=\S)[^\S\n]+$/gm, '')
+          .trimStart(),
+      );
+  const parsed = ssh2.utils.parseKey(text, passphrase);
+  if (!(parsed instanceof Error))
+    return parsed.isPrivateKey()
+      ? { kind: 'open', key: text, passphrase }
+      : { kind: 'unusable', cause: new Error('it is a public key') };
+  if (/encrypted|passphrase/i.test(parsed.message)) return { kind: 'locked' };
+  try {
+    const key = createPrivateKey({ key: text, format: 'pem', ...(passphrase !== undefined && { passphrase }) });
+    return { kind: 'open', key: forSsh2(key), passphrase: undefined };
+  } catch (error) {
+    const isLocked = /BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: 4,ENCRYPTED/.test(text.toString('latin1'));
+    return isLocked ? { kind: 'locked' } : { kind: 'unusable', cause: unusable(parsed, error) };
+  }
+}
+
+function unusable(parsed: Error, cause: unknown): Error {
+  return new Error(parsed.message, { cause });
+}
+
+function forSsh2(key: KeyObject): Buffer {
+  switch (key.asymmetricKeyType) {
+    case 'rsa':
+      return Buffer.from(key.export({ type: 'pkcs1', format: 'pem' }));
+    case 'ec':
+      return Buffer.from(key.export({ type: 'sec1', format: 'pem' }));
+    case 'ed25519':
+      return openSshFormOf(key);
+    default:
+      throw new TypeError(`SSH has no keys of the type ${key.asymmetricKeyType}`);
+  }
+}
+
+/** Converts to OpenSSH's PROTOCOL.key, unencrypted. ssh2 reads Ed25519 keys only in this format. */
+function openSshFormOf(key: KeyObject): Buffer {
+  const { x = '', d = '' } = key.export({ format: 'jwk' });
+  const [point, seed] = [Buffer.from(x, 'base64url'), Buffer.from(d, 'base64url')];
+  const type = Buffer.from('ssh-ed25519');
+  const check = randomBytes(4);
+  const secret = Buffer.concat([
+    check,
+    check,
+    ...[type, point, Buffer.concat([seed, point]), Buffer.alloc(0)].map(sized),
+  ]);
+  const padding = Buffer.from(Array.from({ length: (8 - (secret.length % 8)) % 8 }, (_, at) => at + 1));
+  const none = Buffer.from('none');
+  const one = Buffer.from([0, 0, 0, 1]);
+  const whole = Buffer.concat([
+    Buffer.from('openssh-key-v1\0'),
+    ...[none, none, Buffer.alloc(0)].map(sized),
+    one,
+    sized(Buffer.concat([type, point].map(sized))),
+    sized(Buffer.concat([secret, padding])),
+  ]);
+  const lines = whole.toString('base64').match(/.{1,70}/g) ?? [];
+  return Buffer.from(
+    ['-----BEGIN OPENSSH PRIVATE KEY-----', ...lines, '-----END OPENSSH PRIVATE KEY-----', ''].join('\n'),
+  );
+}
+
+function sized(bytes: Buffer): Buffer {
+  const length = Buffer.alloc(4);
+  length.writeUInt32BE(bytes.length);
+  return Buffer.concat([length, bytes]);
+}

@@ -1,0 +1,65 @@
+/** Limits the time of a login, without the time spent waiting for the operator. Also ends when the caller aborts. */
+import { Patience } from '../../../../../cluster-node/basics/patience.ts';
+import { SshError } from '../basics/ssh-error.ts';
+
+export interface LoginClockParts {
+  host: string;
+  timeoutMs: number;
+  signal: AbortSignal | undefined;
+}
+
+export class LoginClock {
+  /** Rejects with SshError `timeout` or `aborted`. Never resolves. */
+  readonly expired: Promise<never>;
+  readonly #parts: LoginClockParts;
+  readonly #reject: (error: SshError) => void;
+  #patience: Patience | undefined;
+  #secretsWaitedFor = 0;
+  readonly #onAbort = (): void => this.#reject(this.#aborted());
+
+  constructor(parts: LoginClockParts) {
+    this.#parts = parts;
+    const { promise, reject } = Promise.withResolvers<never>();
+    this.expired = promise;
+    this.#reject = reject;
+    promise.catch(() => {});
+    parts.signal?.addEventListener('abort', this.#onAbort, { once: true });
+    if (parts.signal?.aborted === true) this.#onAbort();
+    this.#start();
+  }
+
+  waitingForSecret(waiting: boolean): void {
+    this.#secretsWaitedFor += waiting ? 1 : -1;
+    this.#patience?.stop();
+    if (this.#secretsWaitedFor === 0) this.#start();
+  }
+
+  stop(): void {
+    this.#patience?.stop();
+    this.#parts.signal?.removeEventListener('abort', this.#onAbort);
+  }
+
+  #start(): void {
+    this.#patience = new Patience(this.#parts.timeoutMs, () => this.#reject(this.#timedOut()));
+  }
+
+  #timedOut(): SshError {
+    const { host, timeoutMs } = this.#parts;
+    return new SshError({
+      kind: 'timeout',
+      host,
+      problem: `ssh did not log in within ${timeoutMs} ms`,
+      nextStep:
+        'Check the address, that the host is up and not frozen, and that no firewall drops the port; then try again.',
+    });
+  }
+
+  #aborted(): SshError {
+    return new SshError({
+      kind: 'aborted',
+      host: this.#parts.host,
+      problem: 'connecting was cancelled',
+      nextStep: 'Nothing was run. You can try again at any time.',
+    });
+  }
+}

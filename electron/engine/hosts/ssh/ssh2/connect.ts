@@ -1,0 +1,305 @@
+/**
+ * Connects to a host with Synod's own SSH: opens a TCP connection or uses the given stream, verifies the host key and
+ * logs in.
+ */
+import type { Duplex } from 'node:stream';
+import ssh2, { type AnyAuthMethod, type AuthenticationType } from 'ssh2';
+import { Patience } from '../../../../../cluster-node/basics/patience.ts';
+import { type Advice, asNextStep } from '../../../state/failures/pure/advice.ts';
+import { adviceOnRefusedKeys } from '../basics/key-types.ts';
+import { type KnownHostLine, type OfferedHostKey, offeredHostKey } from '../basics/known-hosts.ts';
+import type { Link } from '../basics/link.ts';
+import { SshError } from '../basics/ssh-error.ts';
+import { hostLabel, type SshTarget } from '../basics/target.ts';
+import { hostKeyAlgorithms } from '../keys/host-key-algorithms.ts';
+import { hostKeyError } from '../keys/host-key-errors.ts';
+import { readKnownHosts } from '../keys/host-keys.ts';
+import { assertKeyFile, needsOpenSsh, waysWithKey } from '../keys/key-file.ts';
+import { judgeShownKey, type RevokedKeys, readRevokedKeys, type ShownKeyJudgement } from '../keys/revoked-keys.ts';
+import { Login } from './login.ts';
+import { onLoginAlgorithms, ssh2Link, wrapInboundKey } from './ssh2-link.ts';
+
+export interface ConnectOptions {
+  /** known_hosts files, unless the target has its own. */
+  knownHostsPaths: readonly string[];
+  /** For each of TCP connection, key exchange and login. Does not include waiting for the operator. */
+  connectTimeoutMs: number;
+  /** After three intervals without an answer, the host counts as lost. */
+  keepaliveIntervalMs: number;
+  /** Stream to the host, if the target has a `via`. */
+  stream?: Duplex | undefined;
+  signal?: AbortSignal | undefined;
+}
+
+/** Throws an SshError that names the failed step. */
+export async function connectOnce(target: SshTarget, options: ConnectOptions): Promise<Link> {
+  await assertKeyFile(target);
+  const knownHosts = await readKnownHosts(knownHostsPathsOf(target, options.knownHostsPaths));
+  const revokedKeys = await readRevokedKeys(target.revokedKeysPaths ?? [], hostLabel(target));
+  if (options.signal?.aborted === true) throw abortedBeforeConnect(target);
+  return await new Promise<Link>((resolve, reject) => {
+    new Attempt({ target, options, knownHosts, revokedKeys, resolve, reject }).start();
+  });
+}
+
+/** Only the target's own file, if it has one. Otherwise Synod's (the first of `usual`), then the configured ones. */
+export function knownHostsPathsOf(target: SshTarget, usual: readonly string[]): readonly string[] {
+  if (target.knownHostsPath !== undefined) return [target.knownHostsPath];
+  return target.knownHostsPaths === undefined ? usual : [...usual.slice(0, 1), ...target.knownHostsPaths];
+}
+
+interface AttemptParts {
+  target: SshTarget;
+  options: ConnectOptions;
+  knownHosts: readonly KnownHostLine[];
+  revokedKeys: readonly RevokedKeys[];
+  resolve: (link: Link) => void;
+  reject: (error: SshError) => void;
+}
+
+class Attempt {
+  readonly #parts: AttemptParts;
+  readonly #client = new ssh2.Client();
+  readonly #login: Login;
+  #judgement: ShownKeyJudgement | null = null;
+  #offered: OfferedHostKey | undefined;
+  #stage: 'reaching' | 'greeting' | 'loggingIn' = 'reaching';
+  #patience: Patience | undefined;
+  #loginAlgorithms: readonly string[] | null = null;
+  #settled = false;
+  readonly #onAbort = (): void => this.#fail(abortedBeforeConnect(this.#parts.target));
+
+  constructor(parts: AttemptParts) {
+    this.#parts = parts;
+    this.#login = new Login(parts.target, {
+      waitingForSecret: (waiting) => (waiting ? this.#patience?.stop() : this.#startTimer()),
+    });
+  }
+
+  start(): void {
+    const { target, options, knownHosts } = this.#parts;
+    const client = this.#client;
+    options.signal?.addEventListener('abort', this.#onAbort, { once: true });
+    client.on('connect', () => {
+      // ssh2 does not turn off Nagle's algorithm, which would delay small requests until the other side acknowledges
+      // earlier data.
+      client.setNoDelay(true);
+      this.#stage = 'greeting';
+    });
+    client.on('handshake', () => (this.#stage = 'loggingIn'));
+    client.on('handshake', () => wrapInboundKey(client));
+    client.once('handshake', () => onLoginAlgorithms(client, (all) => (this.#loginAlgorithms = all)));
+    const progress = () => this.#patience?.progress();
+    client.once('connect', progress).once('handshake', progress);
+    client.on('ready', () => this.#succeed());
+    client.on('error', (error) => this.#onError(error));
+    client.on('close', () => this.#fail(this.#errorFrom(new Error('the host closed the connection'))));
+    this.#startTimer();
+    if (options.stream !== undefined) this.#stage = 'greeting';
+    // The ProxyCommand may have ended while this attempt waited for its turn. There would be no further event.
+    if (options.stream?.destroyed === true) {
+      this.#fail(this.#errorFrom(options.stream.errored ?? new Error('what leads to the host has ended')));
+      return;
+    }
+    client.connect({
+      host: target.address,
+      port: target.port,
+      username: target.user,
+      ...(options.stream === undefined ? {} : { sock: options.stream }),
+      ...(target.addressFamily === undefined ? {} : { [target.addressFamily === 4 ? 'forceIPv4' : 'forceIPv6']: true }),
+      ...(target.localAddress === undefined ? {} : { localAddress: target.localAddress }),
+      readyTimeout: 0,
+      keepaliveInterval: target.keepaliveIntervalMs ?? options.keepaliveIntervalMs,
+      keepaliveCountMax: target.keepaliveCountMax ?? 3,
+      algorithms: {
+        cipher: { prepend: ['aes128-gcm@openssh.com'], append: [], remove: [] },
+        compress: ['none'],
+        serverHostKey: hostKeyAlgorithms(target, knownHosts),
+      },
+      hostVerifier: (key: Buffer) => this.#verify(key),
+      authHandler: (allowed, _partial, next) =>
+        void this.#offerLogin(allowed, next as (method: AnyAuthMethod | false) => void),
+    });
+  }
+
+  async #offerLogin(
+    allowed: readonly AuthenticationType[] | null,
+    next: (method: AnyAuthMethod | false) => void,
+  ): Promise<void> {
+    next(await this.#login.next(allowed));
+  }
+
+  #verify(key: Buffer): boolean {
+    this.#offered = offeredHostKey(key, this.#parts.target);
+    const { knownHosts: known, revokedKeys: revoked } = this.#parts;
+    this.#judgement = judgeShownKey(this.#offered, { known, revoked });
+    return this.#judgement.verdict === 'known';
+  }
+
+  #onError(error: Error & { level?: string; code?: string }): void {
+    // A dead agent or an unusable key is only one failed login method. ssh2 continues with the next one.
+    const goesOn = error.level === 'agent' || (error.level === 'client-authentication' && !this.#login.exhausted);
+    if (goesOn) this.#login.tried.push(`${error.level === 'agent' ? 'SSH agent' : 'key'}: ${error.message}`);
+    else this.#fail(this.#errorFrom(error));
+  }
+
+  #startTimer(): void {
+    this.#patience?.stop();
+    const timeoutMs = this.#parts.target.connectTimeoutMs ?? this.#parts.options.connectTimeoutMs;
+    this.#patience = new Patience(timeoutMs, () => this.#fail(this.#timeoutError(timeoutMs)));
+  }
+
+  #succeed(): void {
+    if (!this.#settle()) return;
+    const client = this.#client;
+    // Replaces all listeners at once, because an 'error' event without a listener ends the process.
+    client.removeAllListeners();
+    this.#parts.resolve(ssh2Link(client, hostLabel(this.#parts.target)));
+  }
+
+  #fail(error: SshError): void {
+    if (!this.#settle()) return;
+    this.#client.removeAllListeners();
+    // Later errors of an abandoned connection are ignored, but an 'error' event needs a listener.
+    this.#client.on('error', () => {});
+    this.#client.destroy();
+    this.#parts.reject(error);
+  }
+
+  #settle(): boolean {
+    if (this.#settled) return false;
+    this.#settled = true;
+    this.#patience?.stop();
+    this.#parts.options.signal?.removeEventListener('abort', this.#onAbort);
+    return true;
+  }
+
+  #timeoutError(timeoutMs: number): SshError {
+    const reached = this.#stage !== 'reaching';
+    return new SshError({
+      kind: 'timeout',
+      host: hostLabel(this.#parts.target),
+      problem: reached
+        ? `accepted the connection but did not finish the SSH handshake within ${timeoutMs} ms`
+        : `no answer within ${timeoutMs} ms`,
+      nextStep: reached
+        ? 'The host may be frozen or overloaded: look at its console, then try again.'
+        : 'Check the address, that the host is up, and that no firewall drops the port; then try again.',
+    });
+  }
+
+  #errorFrom(cause: Error & { code?: string }): SshError {
+    const [judgement, offered] = [this.#judgement, this.#offered];
+    if (judgement !== null && offered !== undefined && judgement.verdict !== 'known')
+      return hostKeyError({ host: hostLabel(this.#parts.target), offered, judgement });
+    const host = hostLabel(this.#parts.target);
+    if (this.#stage === 'loggingIn') return this.#loginError(cause);
+    if (this.#stage === 'reaching') return reachError(host, cause);
+    if (/lost before handshake/.test(cause.message)) return new SshError({ ...TURNED_AWAY, host, cause });
+    const unshared = /no matching (?:\S+>\S+ )?(key exchange|cipher|MAC|host key)/.exec(cause.message)?.[1];
+    if (unshared !== undefined) {
+      const problem = `the SSH handshake failed: the host accepts no ${unshared} algorithm that Synod's own SSH has`;
+      const needed = unshared === 'key exchange' ? 'others, such as a post-quantum exchange' : 'others';
+      return new SshError({
+        kind: 'protocol',
+        host,
+        problem,
+        ...asNextStep(needsOpenSsh(this.#parts.target, needed)),
+        cause,
+      });
+    }
+    return new SshError({
+      kind: 'protocol',
+      host,
+      problem: `the SSH handshake failed: ${cause.message}`,
+      nextStep:
+        'Check that this port is an SSH server; if it is, that it shares algorithms with Synod (ssh -v shows them).',
+      cause,
+    });
+  }
+
+  #loginError(cause: Error): SshError {
+    const locked = this.#login.lockedKey;
+    if (locked !== null) return passphraseNeeded(this.#parts.target, locked);
+    if (/Too many authentication failures/i.test(cause.message)) return tooManyKeys(this.#parts.target, cause);
+    const tried = this.#login.tried.join('; ');
+    return new SshError({
+      kind: 'authFailed',
+      host: hostLabel(this.#parts.target),
+      problem: `the host refused the login of "${this.#parts.target.user}" (${tried === '' ? cause.message : tried})`,
+      ...asNextStep(this.#loginAdvice()),
+      cause,
+    });
+  }
+
+  #loginAdvice(): Advice {
+    const { target } = this.#parts;
+    const { unsupportedKey, hadPassword } = this.#login;
+    if (target.onlyOpenSsh !== undefined)
+      return needsOpenSsh(target, `${target.onlyOpenSsh}, which is configured for it`);
+    if (unsupportedKey !== null) return waysWithKey(target, unsupportedKey);
+    return hadPassword ? WRONG_PASSWORD : adviceOnRefusedKeys(this.#login.keyTypes, this.#loginAlgorithms);
+  }
+}
+
+/** Advice after a wrong password. */
+export const WRONG_PASSWORD =
+  'Check the user name and the password, then give the password again; or log in with a key that the host knows.';
+
+/** The host counts all offered keys, and ended the login before the right one was offered. */
+export function tooManyKeys(target: SshTarget, cause: Error): SshError {
+  return new SshError({
+    kind: 'authFailed',
+    host: hostLabel(target),
+    problem: 'the host ended the login: too many keys were offered to it',
+    nextStep:
+      'Name the one key for it: IdentityFile and "IdentitiesOnly yes" in the SSH configuration, or a key of its own in Synod.',
+    cause,
+  });
+}
+
+/**
+ * Since version 9.8, OpenSSH refuses addresses with several failed logins for a while (PerSourcePenalties). All
+ * versions do it if there are too many simultaneous logins.
+ */
+export const TURNED_AWAY = {
+  kind: 'protocol',
+  problem: 'it ended the connection before the SSH handshake',
+  nextStep:
+    'Wait a minute and try again: it may be starting, busy, or turn this computer away after logins that failed. Else check that this port is an SSH server.',
+} as const;
+
+export function passphraseNeeded(target: SshTarget, locked: { path: string; wasWrong: boolean }): SshError {
+  const { path, wasWrong } = locked;
+  return new SshError({
+    kind: 'passphraseNeeded',
+    host: hostLabel(target),
+    problem: wasWrong
+      ? `the passphrase that was given does not open the key ${path}`
+      : `the key ${path} on this computer is encrypted, and its passphrase was not given`,
+    nextStep: `Give the passphrase of ${path}; it is not written down.`,
+  });
+}
+
+function reachError(host: string, cause: Error & { code?: string }): SshError {
+  const refused = cause.code === 'ECONNREFUSED';
+  const unnamed = cause.code === 'ENOTFOUND' || cause.code === 'EAI_AGAIN';
+  return new SshError({
+    kind: refused ? 'refused' : 'unreachable',
+    host,
+    problem: refused ? 'connection refused' : unnamed ? 'no such host name' : `not reachable: ${cause.message}`,
+    nextStep: refused
+      ? 'Check the port, and that the SSH server is running on the host.'
+      : 'Check the address and that the host is up and on the network; then try again.',
+    cause,
+  });
+}
+
+function abortedBeforeConnect(target: SshTarget): SshError {
+  return new SshError({
+    kind: 'aborted',
+    host: hostLabel(target),
+    problem: 'connecting was called off',
+    nextStep: 'Nothing was run. Start again when you want to.',
+  });
+}

@@ -1,0 +1,219 @@
+/** Tries the target's login methods one after the other. Asks for a secret only when it is needed. */
+import ssh2, { type AnyAuthMethod, type AuthenticationType } from 'ssh2';
+import { SECRET_FILE_BYTES } from '../../../../contract/text-file.ts';
+import { usualSshAgent } from '../../../state/computer/programs.ts';
+import { readSmallFile } from '../../../state/computer/small-file.ts';
+import type { Questions, SecretCallback, SshAuth, SshTarget } from '../basics/target.ts';
+import { ChosenKeysAgent, chooseKeys, publicKeyOf } from '../keys/agent-keys.ts';
+import { type OpenedKey, openKey } from '../keys/private-key.ts';
+
+export interface LoginWatch {
+  /** Called before and after waiting for the operator, because that time does not count for the host. */
+  waitingForSecret: (waiting: boolean) => void;
+}
+
+type Accepted = readonly AuthenticationType[] | null;
+type Way<K extends SshAuth['kind']> = Extract<SshAuth, { kind: K }>;
+
+/** How often to ask for a secret before trying the next method. Same as ssh's NumberOfPasswordPrompts. */
+const MAX_TRIES = 3;
+
+/** One login. ssh2 calls `next` until it returns false. `tried` describes the result of each method. */
+export class Login {
+  readonly tried: string[] = [];
+  /** True if all methods were tried. */
+  exhausted = false;
+  /** Path of an encrypted key whose format Synod's own SSH cannot read. */
+  unsupportedKey: string | null = null;
+  #locked: { readonly path: string; readonly wasWrong: boolean } | null = null;
+  #offered = false;
+  readonly #keyFiles: Extract<OpenedKey, { kind: 'open' }>[] = [];
+  readonly #target: SshTarget;
+  readonly #watch: LoginWatch;
+  readonly #left: SshAuth[];
+  #askedForMethods = false;
+  #agent: ChosenKeysAgent | null = null;
+  #lastPassword: string | null = null;
+  #passwords = 0;
+
+  constructor(target: SshTarget, watch: LoginWatch) {
+    this.#target = target;
+    this.#watch = watch;
+    this.#left = [...target.auth];
+  }
+
+  /** `allowed`: methods that the host accepts now. null: it has not said so yet. */
+  async next(allowed: Accepted): Promise<AnyAuthMethod | false> {
+    const username = this.#target.user;
+    if (!this.#askedForMethods) {
+      this.#askedForMethods = true;
+      return { type: 'none', username };
+    }
+    for (let auth = this.#left.shift(); auth !== undefined; auth = this.#left.shift()) {
+      const method = await this.#methodFor(auth, allowed);
+      if (method === null) continue;
+      this.#offered = true;
+      return method;
+    }
+    this.exhausted = true;
+    return false;
+  }
+
+  /** The key that could not be opened, if nothing else was offered to the host. */
+  get lockedKey(): { readonly path: string; readonly wasWrong: boolean } | null {
+    return this.#offered ? null : this.#locked;
+  }
+
+  /** The types of the keys that were offered, such as "ssh-ed25519". */
+  get keyTypes(): string[] {
+    const keys = [
+      ...this.#keyFiles.map(({ key, passphrase }) => ssh2.utils.parseKey(key, passphrase)),
+      ...(this.#agent?.offered ?? []).map((blob) => ssh2.utils.parseKey(Buffer.from(blob, 'base64'))),
+    ];
+    return [...new Set(keys.flatMap((key) => (key instanceof Error ? [] : key.type)))];
+  }
+
+  /** True if the host refused a password. */
+  get hadPassword(): boolean {
+    return this.#passwords > 0;
+  }
+
+  async #methodFor(auth: SshAuth, allowed: Accepted): Promise<AnyAuthMethod | null> {
+    switch (auth.kind) {
+      case 'key':
+        return accepts(allowed, 'publickey')
+          ? await this.#keyMethod(auth)
+          : this.#skip(`key ${auth.path}: not accepted`);
+      case 'agent':
+        return accepts(allowed, 'publickey')
+          ? await this.#agentMethod(auth)
+          : this.#skip('SSH agent: keys are not accepted');
+      case 'password':
+        return await this.#passwordMethod(auth, allowed);
+      case 'interactive':
+        return this.#interactiveMethod(auth, allowed);
+    }
+  }
+
+  async #keyMethod(auth: Way<'key'>): Promise<AnyAuthMethod | null> {
+    const text = await readSmallFile(auth.path, SECRET_FILE_BYTES, { allowsPipe: true }).catch(
+      (error: NodeJS.ErrnoException) => error,
+    );
+    if (text instanceof Error) return this.#skip(`key ${auth.path}: ${text.code ?? 'cannot be read'}`);
+    const publicKey = this.#agent === null ? null : await publicKeyOf(auth.path);
+    if (publicKey !== null && this.#agent?.offered.includes(publicKey)) return null;
+    const opened = openKey(text);
+    if (opened.kind === 'open') return this.#key(auth.path, opened);
+    if (opened.kind === 'unusable') return this.#skip(`key ${auth.path}: not a private key`);
+    return await this.#encryptedKey(auth, text);
+  }
+
+  /** Asks for the passphrase until the key opens or there are no new answers. */
+  async #encryptedKey(auth: Way<'key'>, text: Buffer): Promise<AnyAuthMethod | null> {
+    let last: string | null = null;
+    for (let tries = 0; auth.passphrase !== undefined && tries < MAX_TRIES; tries++) {
+      const passphrase = await this.#secret(auth.passphrase, last !== null);
+      if (passphrase === null || passphrase === last) break;
+      const opened = openKey(text, passphrase);
+      if (opened.kind === 'open') return this.#key(auth.path, opened);
+      if (opened.kind === 'unusable') {
+        this.unsupportedKey = auth.path;
+        return this.#skip(`key ${auth.path}: its format is not supported`);
+      }
+      last = passphrase;
+    }
+    return this.#skipLocked(auth.path, last !== null);
+  }
+
+  #key(path: string, { key, passphrase }: Extract<OpenedKey, { kind: 'open' }>): AnyAuthMethod {
+    this.tried.push(`key ${path}: refused by the host`);
+    this.#keyFiles.push({ kind: 'open', key, passphrase });
+    const secret = passphrase === undefined ? {} : { passphrase };
+    return { type: 'publickey', username: this.#target.user, key, ...secret };
+  }
+
+  async #agentMethod(auth: Way<'agent'>): Promise<AnyAuthMethod | null> {
+    const socket = auth.socket ?? usualSshAgent() ?? '';
+    if (socket === '') return this.#skip('SSH agent: none is running (SSH_AUTH_SOCK is not set)');
+    const named = await Promise.all((auth.first ?? []).map(publicKeyOf));
+    const first = named.filter((key) => key !== null);
+    if (auth.only && first.length === 0) return null;
+    this.tried.push('SSH agent: none of its keys was accepted');
+    this.#agent = new ChosenKeysAgent(socket, (keys) => chooseKeys(keys, { first, only: auth.only ?? false }));
+    return { type: 'agent', username: this.#target.user, agent: this.#agent };
+  }
+
+  async #passwordMethod(auth: Way<'password'>, allowed: Accepted): Promise<AnyAuthMethod | null> {
+    const byPrompt = !accepts(allowed, 'password');
+    if (byPrompt && !accepts(allowed, 'keyboard-interactive')) return this.#skip('password: not accepted by the host');
+    const password = await this.#secret(auth.password, this.#lastPassword !== null);
+    if (password === null) return this.#skip('password: none was given');
+    if (password === this.#lastPassword) return null;
+    this.#lastPassword = password;
+    if (++this.#passwords < MAX_TRIES) this.#left.unshift(auth);
+    if (this.#passwords === 1) this.tried.push('password: refused by the host');
+    const username = this.#target.user;
+    if (!byPrompt) return { type: 'password', username, password };
+    // Hosts with PAM often only accept a password as the answer to a single prompt. Several prompts may ask for
+    // something else.
+    return {
+      type: 'keyboard-interactive',
+      username,
+      prompt: (...asked) => {
+        const [, , , prompts, finish] = asked;
+        finish(prompts.length === 1 ? [password] : []);
+      },
+    };
+  }
+
+  #interactiveMethod(auth: Way<'interactive'>, allowed: Accepted): AnyAuthMethod | null {
+    if (!accepts(allowed, 'keyboard-interactive')) return this.#skip('questions: the host asks none');
+    this.tried.push('questions of the host: the answers did not serve');
+    return {
+      type: 'keyboard-interactive',
+      username: this.#target.user,
+      prompt: (...asked) => {
+        const [title, instructions, , prompts, finish] = asked;
+        const texts = prompts.map(({ prompt, echo }) => ({ text: prompt, echo: echo ?? false }));
+        void this.#answers(auth, { title, instructions, prompts: texts }).then((answers) => finish([...answers]));
+      },
+    };
+  }
+
+  async #answers(auth: Way<'interactive'>, questions: Questions): Promise<readonly string[]> {
+    // Hosts send a final request without questions, which needs no person.
+    if (questions.prompts.length === 0) return [];
+    this.#watch.waitingForSecret(true);
+    try {
+      return (await auth.answer(questions).catch(() => null)) ?? [];
+    } finally {
+      this.#watch.waitingForSecret(false);
+    }
+  }
+
+  async #secret(ask: SecretCallback, wasWrong: boolean): Promise<string | null> {
+    this.#watch.waitingForSecret(true);
+    try {
+      return await ask(wasWrong);
+    } catch {
+      // The operator declined. The error is dropped, because its text might contain typed input.
+      return null;
+    } finally {
+      this.#watch.waitingForSecret(false);
+    }
+  }
+
+  #skipLocked(path: string, wasWrong: boolean): null {
+    this.#locked = { path, wasWrong };
+    return this.#skip(`key ${path}: ${wasWrong ? 'wrong passphrase' : 'encrypted, and no passphrase was given'}`);
+  }
+
+  #skip(why: string): null {
+    this.tried.push(why);
+    return null;
+  }
+}
+
+function accepts(allowed: Accepted, type: AuthenticationType): boolean {
+  return allowed === null || allowed.includes(type);
+}

@@ -1,0 +1,98 @@
+/**
+ * Shells on hosts for a person at the console, with the rights of the host's login. A terminal lives as long as its
+ * output is read. The audit log says who opened one, where and when. Input and output are not stored.
+ */
+import type {
+  TerminalEvent,
+  TerminalInput,
+  TerminalRequest,
+  TerminalResize,
+  TerminalTaken,
+} from '../../../contract/terminal.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import { newId } from '../../state/store/ids.ts';
+import type { StoredHost } from '../../state/store/records.ts';
+import type { HostContext } from '../registry/context.ts';
+import type { HostShell } from '../ssh/host-channel.ts';
+import { OutputAllowance } from './output-allowance.ts';
+
+interface OpenTerminal {
+  readonly shell: HostShell;
+  readonly allowance: OutputAllowance;
+}
+
+export class Terminals {
+  readonly #parts: HostContext;
+  readonly #open = new Map<string, OpenTerminal>();
+
+  constructor(parts: HostContext) {
+    this.#parts = parts;
+  }
+
+  /** The last event is always `ended`. Throws FailureError `notFound`. */
+  open(request: TerminalRequest, signal = new AbortController().signal): AsyncGenerator<TerminalEvent, void, void> {
+    return this.#session(this.#parts.hosts.get(request.hostId), request, signal);
+  }
+
+  async *#session(
+    host: StoredHost,
+    request: TerminalRequest,
+    signal: AbortSignal,
+  ): AsyncGenerator<TerminalEvent, void, void> {
+    const terminalId = newId('t');
+    let shell: HostShell | null = null;
+    const close = () => shell?.close();
+    signal.addEventListener('abort', close);
+    try {
+      const act = { kind: 'terminal', title: `Open a terminal on ${host.name} as ${host.user}`, host: host.name };
+      shell = await this.#parts.audit.act(act, async () => {
+        const connection = await this.#parts.hosts.connection(request.hostId, signal);
+        return connection.shell(request, { signal });
+      });
+      const allowance = new OutputAllowance(signal);
+      this.#open.set(terminalId, { shell, allowance });
+      shell.stderr.resume();
+      yield { kind: 'opened', terminalId, login: `${host.user}@${host.address}` };
+      for await (const text of textOf(shell)) {
+        yield { kind: 'output', text };
+        await allowance.spend(text.length);
+      }
+      const { exitCode, error } = await shell.exited;
+      yield { kind: 'ended', exitCode, failure: error && failureOf(error) };
+    } catch (error) {
+      yield { kind: 'ended', exitCode: null, failure: failureOf(error) };
+    } finally {
+      this.#open.delete(terminalId);
+      signal.removeEventListener('abort', close);
+      close();
+    }
+  }
+
+  write({ terminalId, text }: TerminalInput): void {
+    this.#get(terminalId).shell.stdin.write(text);
+  }
+
+  resize({ terminalId, ...size }: TerminalResize): void {
+    this.#get(terminalId).shell.resize(size);
+  }
+
+  /** The console has shown this many characters, so the terminal may send as many more. */
+  taken({ terminalId, characters }: TerminalTaken): void {
+    this.#open.get(terminalId)?.allowance.grant(characters);
+  }
+
+  #get(terminalId: string): OpenTerminal {
+    const terminal = this.#open.get(terminalId);
+    if (terminal) return terminal;
+    throw new FailureError({ kind: 'notFound', message: 'This terminal has ended.', nextStep: 'Open another one.' });
+  }
+}
+
+/** Yields output until the shell ends. `exited` says why it ended. */
+async function* textOf(shell: HostShell): AsyncGenerator<string, void, void> {
+  try {
+    for await (const text of shell.stdout.setEncoding('utf8')) yield text as string;
+  } catch {
+    // The connection was lost. `exited` says so.
+  }
+}

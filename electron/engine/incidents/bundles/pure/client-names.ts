@@ -1,0 +1,28 @@
+/**
+ * Replaces the names in clients' certificates, which are often those of machines, by "client-1", "client-2" and so on.
+ * Explanations made afterwards cannot name them.
+ */
+import { type Client, isConsole } from '../../../../../cluster-node/contract/client-calls.ts';
+import type { Traffic } from '../../../../../cluster-node/contract/traffic.ts';
+import type { Facts } from '../../../../contract/causes.ts';
+
+export function withoutClientNames(facts: Facts): Facts {
+  const given = new Map<string, string>();
+  const nameFor = (name: string | null) => {
+    if (!name) return name;
+    const other = given.get(name) ?? `client-${given.size + 1}`;
+    given.set(name, other);
+    return other;
+  };
+  // A certificate's name is also its user.
+  const disguised = <One extends Client>(one: One): One =>
+    isConsole(one) ? one : { ...one, certificate: nameFor(one.certificate), user: nameFor(one.user) };
+  const ofRequest = (request: Traffic['slowest'][number]) => ({ ...request, client: disguised(request.client) });
+  const clean = (traffic: Traffic): Traffic => ({
+    ...traffic,
+    clients: traffic.clients.map(disguised),
+    slowest: traffic.slowest.map(ofRequest),
+    largest: traffic.largest.map(ofRequest),
+  });
+  return { ...facts, nodes: facts.nodes.map((node) => ({ ...node, traffic: node.traffic?.map(clean) })) };
+}

@@ -1,0 +1,20 @@
+/** Replaces the prefixes of keys by "prefix-1/", "prefix-2/" and so on. Explanations made afterwards cannot name them. */
+import type { Traffic } from '../../../../../cluster-node/contract/traffic.ts';
+import type { Facts } from '../../../../contract/causes.ts';
+
+export function withoutKeyNames(facts: Facts): Facts {
+  const given = new Map<string, string>();
+  const disguised = <Row extends { readonly prefix: string | null }>(row: Row): Row => {
+    if (!row.prefix) return row;
+    const prefix = given.get(row.prefix) ?? `prefix-${given.size + 1}/`;
+    given.set(row.prefix, prefix);
+    return { ...row, prefix };
+  };
+  const clean = (traffic: Traffic): Traffic => ({
+    ...traffic,
+    prefixes: traffic.prefixes.map(disguised),
+    slowest: traffic.slowest.map(disguised),
+    largest: traffic.largest.map(disguised),
+  });
+  return { ...facts, nodes: facts.nodes.map((node) => ({ ...node, traffic: node.traffic?.map(clean) })) };
+}

@@ -1,0 +1,68 @@
+/** Removes from a bundle what must not leave this computer. */
+import type { AuditEntry } from '../../../../contract/audit.ts';
+import type { Bundle } from '../../../../contract/bundle.ts';
+import type { JournalEntry } from '../../../../contract/journal.ts';
+
+const REMOVED = '[removed]';
+
+/** Any program can log a secret in any form: sudo logs whole command lines. So only these programs' lines are kept. */
+const HARMLESS_PROGRAMS =
+  /^(kernel|systemd(-(oomd|timesyncd|networkd|journald|shutdown|fsck))?|chronyd|ntpd|smartd|mdadm|earlyoom|rasdaemon)$/;
+/** The kernel's audit lines and systemd's transient units quote command lines. */
+const QUOTES_A_COMMAND =
+  /\baudit\b|command line|\brun-[\w-]+\.(service|scope)|^Start(ed|ing) (\S+ - )?(\[systemd-run\] )?\//i;
+
+const SECRET_NAME = /(?:password|passwd|passphrase|secret|token|authorization|(?:private|api|access)[_-]?key)/i;
+const secretForms: readonly (readonly [RegExp, string])[] = [
+  [/-----BEGIN [A-Z ]*PRIVATE KEY-----[^]*?(-----END [A-Z ]*PRIVATE KEY-----|$)/g, REMOVED],
+  [new RegExp(String.raw`(${SECRET_NAME.source}\w{0,20}"?\s?[=:]\s?)"(?:[^"\\]|\\.)*"`, 'gi'), `$1"${REMOVED}"`],
+  [
+    new RegExp(
+      String.raw`(${SECRET_NAME.source}\w{0,20}\s?[=:]\s?|--${SECRET_NAME.source} )('[^']*'|(Bearer |Basic )?[^\s"]+)`,
+      'gi',
+    ),
+    `$1${REMOVED}`,
+  ],
+  [/(:\/\/[^\s/:@]+:)[^\s@"]+(?=@)/g, `$1${REMOVED}`],
+  [/(--user[= ][^\s:]+:)[^\s"]+/g, `$1${REMOVED}`],
+];
+
+/** `replace` is applied to every text, after its secrets were removed. */
+export function scrubbed(bundle: Bundle, replace: (text: string) => string): Bundle {
+  const journal = bundle.journal.filter(isHarmless);
+  const dropped = bundle.journal.length - journal.length;
+  const notice = `Logs of the hosts: other programs may log secrets. Lines left out: ${dropped}.`;
+  const actions = bundle.actions.map((entry) => withoutData(entry, bundle.keyNames));
+  const missing = dropped === 0 ? bundle.missing : [...bundle.missing, notice];
+  const clean = (text: string) => replace(secretForms.reduce((rest, [form, by]) => rest.replace(form, by), text));
+  return mapTexts({ ...bundle, journal, actions, missing }, clean, '') as Bundle;
+}
+
+function isHarmless({ sourceId, identifier, line }: JournalEntry): boolean {
+  return sourceId.startsWith('n-') || (HARMLESS_PROGRAMS.test(identifier ?? '') && !QUOTES_A_COMMAND.test(line));
+}
+
+/**
+ * The outcome of a write holds the value's digest, from which a short value can be guessed. A failure's advice may name
+ * keys and this computer's files.
+ */
+function withoutData(whole: AuditEntry, keyNames: boolean): AuditEntry {
+  const entry = { ...whole, nextStep: undefined, remedies: undefined };
+  if (entry.kind !== 'keyPut' && entry.kind !== 'keyDelete') return entry;
+  if (keyNames) return { ...entry, outcome: null };
+  return { ...entry, title: entry.kind === 'keyPut' ? 'Write a key' : 'Delete a key', outcome: null, why: null };
+}
+
+/** These fields hold fixed words or ids. They must not be replaced even if a host has the same name. */
+const FIXED_FIELD = /^(format|kind|level|state|result|verdict|foundIn|told|position)$|Ids?$/;
+
+function mapTexts(value: unknown, clean: (text: string) => string, field: string): unknown {
+  if (typeof value === 'string')
+    return FIXED_FIELD.test(field) ? value : SECRET_NAME.test(field) ? REMOVED : clean(value);
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map((item) => mapTexts(item, clean, field));
+  // The keys of series contain mount points.
+  return Object.fromEntries(
+    Object.entries(value).map(([key, item]) => [field === 'series' ? clean(key) : key, mapTexts(item, clean, key)]),
+  );
+}

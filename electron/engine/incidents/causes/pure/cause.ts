@@ -1,0 +1,93 @@
+/** The interface of a cause. Each cause is one file in rules/ and one line in registry.ts. */
+import type { Link } from '../../../../../cluster-node/contract/fault.ts';
+import type { Evidence, Facts } from '../../../../contract/causes.ts';
+import type { FaultPeriod } from '../../../../contract/history.ts';
+import type { metrics } from '../../../../contract/metrics.ts';
+import type { Period } from '../../../../contract/period.ts';
+import type { Advice } from '../../../state/failures/pure/advice.ts';
+import type { IndexedFacts, NodeFacts } from './facts.ts';
+import { periodOf } from './periods.ts';
+
+/** How much a second of an effect counts when the worst one of a period is chosen. */
+export const weights = { stopped: 100, allClients: 20, oneNode: 10, slow: 1, oneClient: 0.5 } as const;
+
+/** A direction in which nothing arrived, between member slots. */
+export type Silence = Link & Period;
+
+/** How strong a cause was, as far as that was measured. A drill imitates it from this. */
+interface Strength {
+  /** The node had no process. */
+  readonly isDown?: true;
+  /** For each sync, or each message. */
+  readonly delayMs?: number;
+  /** The longest time for which the disk or the process stood still. */
+  readonly stalledMs?: number;
+  readonly lossRatio?: number;
+  /** The share of the time in which the node could run. */
+  readonly cpuRatio?: number;
+  /** Connections were refused or closed, and not left without an answer. */
+  readonly isRejected?: boolean;
+  readonly silences?: readonly Silence[];
+}
+
+export interface Found extends Period {
+  /** Where the cause was. Empty: no host is to blame. */
+  readonly nodes: readonly NodeFacts[];
+  /** A clause with what and where, but without the time. With a `subject`, the rest of that clause. */
+  readonly text: string;
+  /** Names the one node. `plural` replaces `text` if the same happened to several: "were frozen". */
+  readonly subject?: { readonly name: string; readonly plural: string };
+  /** Says when, if the period would not read well. */
+  readonly time?: string;
+  /** Follows the time, in brackets. */
+  readonly remark?: string | undefined;
+  readonly evidence: readonly Evidence[];
+  readonly strength?: Strength;
+  /** It is an injected fault. */
+  readonly fault?: Pick<FaultPeriod, 'kind' | 'nodeIds'>;
+  /** More exact than the cause's `brief`, the longest first. */
+  readonly briefs?: readonly string[];
+  /** What to do, with at least one remedy. The remedies need not name the cluster. */
+  readonly advice: Advice;
+  /** What it did to clients, if that does not show in the progress of the log: "Puts were refused". */
+  readonly harm?: { readonly text: string; readonly weight: number };
+  /**
+   * Names of causes that can lead to this one. If one of them covers the same time, this becomes evidence for that one.
+   */
+  readonly symptomOf?: readonly string[];
+}
+
+export interface Cause {
+  readonly title: string;
+  /** At most six words for the title of an incident. `nodes`: "node-1", or "3 nodes". */
+  readonly brief: (nodes: string) => string;
+  /** Worth reporting, but does not explain why writes were affected. It may still explain its own `harm`. */
+  readonly explainsNothing?: true;
+  /** The console knows of it, so it can be ruled out without the nodes' records. */
+  readonly needsNoRecord?: true;
+  /** Every occurrence in the records, also outside of the period. */
+  find(facts: IndexedFacts): Found[];
+  /** Another cause may have told of it more exactly. It is then neither found nor ruled out. */
+  isFoundAsAnother?(facts: IndexedFacts): boolean;
+  /** A sentence that rules the cause out if nothing was found. null: it was not measured. */
+  against(facts: IndexedFacts): string | null;
+}
+
+export type Named = Found & { readonly name: string; readonly cause: Cause };
+
+export const nodeSeries = (nodes: readonly NodeFacts[], metric: keyof typeof metrics.node) =>
+  nodes.map(({ nodeId }) => `${nodeId}/${metric}`);
+export const hostSeries = ({ hostId }: NodeFacts, metric: keyof typeof metrics.host) => [`${hostId}/${metric}`];
+
+export function inChart(period: Period, keys: string[], text: string): Evidence {
+  return { ...periodOf(period), text, link: { kind: 'chart', keys } };
+}
+
+export function inJournal(period: Period, { nodeId }: NodeFacts, text: string): Evidence {
+  return { ...periodOf(period), text, link: { kind: 'journal', nodeId } };
+}
+
+export function inAudit(act: Facts['acts'][number]): Evidence {
+  const text = `${act.who} ran "${act.title}"${act.why === null ? '' : ` and gave the reason "${act.why}"`}.`;
+  return { ...periodOf(act), text, link: { kind: 'audit' } };
+}

@@ -1,0 +1,240 @@
+/** Evaluates every registered cause for a period, and combines the results into one explanation. */
+import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import type { Explanation, Facts, Finding } from '../../../../contract/causes.ts';
+import type { Period } from '../../../../contract/period.ts';
+import { asNextStep, remediesOf } from '../../../state/failures/pure/advice.ts';
+import type { Named } from './cause.ts';
+import { isConsequence, provesBite } from './consequences.ts';
+import { type Effect, effectInWords, effectOf } from './effect.ts';
+import { type IndexedFacts, indexFacts, type NodeFacts, wasAway } from './facts.ts';
+import { contains, episodesOf, lengthOf, overlap, periodOf, sharedMs, widened } from './periods.ts';
+import { causes } from './registry.ts';
+import { reportOf } from './report.ts';
+import { paused } from './rules/paused.ts';
+import { unheard } from './rules/unheard.ts';
+import { clauseOf, NEAR_MS, sentenceOf, type Told } from './sentence.ts';
+import { isPartlyUnrecorded, missingRecords, stillToCome, whyEmpty } from './unknowns.ts';
+import { lasted } from './words.ts';
+
+const MOST_EVIDENCE = 12;
+/** A cause that begins this long after its effect did not start it. Old samples are ten seconds long. */
+const LATE_MS = 12_000;
+/** A cause that only probes find is dated less exactly than its symptoms, so it need not cover all of their time. */
+const COVERED_RATIO = 0.8;
+
+/** `timeZone` is for the times in sentences; default: that of this process. */
+export function explain(given: Facts, timeZone?: string): Explanation {
+  const facts = indexFacts(given, timeZone);
+  const asked = { clusterId: facts.clusterId, ...periodOf(facts) };
+  const empty = whyEmpty(facts);
+  if (empty !== null)
+    return { ...asked, verdict: 'unknown', sentence: empty, effect: null, causes: [], ruledOut: [], notKnown: [] };
+  const all = findAll(facts);
+  const distinct = withSymptomsFolded(all);
+  const effect = effectOf(facts, distinct);
+  const matter = effect ?? facts.focus ?? facts;
+  // An effect outlasts its cause, but never comes before it.
+  const isTimely = (one: Period) => overlap({ ...periodOf(one), toUnixMs: one.toUnixMs + NEAR_MS }, matter);
+  const suspects = suspectsOf(facts, distinct.filter(isTimely), effect);
+  // What nodes that kept running have suffered meanwhile may be a mere consequence.
+  const isBystander = ({ nodes }: Named) =>
+    suspects.length > 0 && nodes.length > 0 && !nodes.some((node) => suspects.includes(node) || wasAway(node, matter));
+  const { explains, faultOf, isIdle } = withFaults(
+    distinct,
+    matter,
+    (one) => isTimely(one) && canExplain(one, effect) && !isBystander(one),
+  );
+  const found = withoutRepeats(facts, distinct, {
+    rank: (one) => Number(isTimely(one)) + Number(explains(one)),
+    matter,
+    faultOf,
+  });
+  const reasons = mainFirst(found.filter(explains), effect, isIdle);
+  const beside = found.filter((one) => isTimely(one) && !explains(one) && !isBystander(one) && !faultOf(one));
+  const guilty = distinct.filter((one) => one.fault && explains(one));
+  const consequences = found.filter((one) => guilty.some((fault) => isConsequence(one, fault)));
+  const missing = missingRecords(facts);
+  const isOpen = reasons.length === 0 && (effect !== null || missing.length > 0 || facts.samples.length === 0);
+  const [troubled] = episodesOf(reasons, Number.POSITIVE_INFINITY);
+  const { ruledOut, doubts } = considered(facts, all, effect ?? troubled ?? matter);
+  return {
+    ...asked,
+    verdict: isOpen ? 'unknown' : reasons.length + beside.length > 0 ? 'explained' : 'quiet',
+    sentence: `${sayUnread(suspects)}${sentenceOf(facts, { effect, reasons, beside, isOpen })}`,
+    report: reportOf(facts, {
+      effect,
+      reasons: effect === null ? [...reasons, ...beside] : reasons,
+      consequences,
+      isOpen,
+    }),
+    effect: effect && { ...periodOf(effect), link: effect.link, text: `${effectInWords(facts, effect)}.` },
+    causes: [...reasons, ...found.filter((one) => !explains(one))].map((one) => ({
+      ...findingOf(facts, consequences.includes(one) ? one : creditedTo(faultOf(one), one), explains(one)),
+      ...(consequences.includes(one) && { isConsequence: true }),
+    })),
+    ruledOut,
+    ...remediesOf(facts.nodes),
+    notKnown: [
+      ...unexplainedStart(effect, troubled),
+      ...stillToCome(facts),
+      ...missing,
+      ...(missing.length > 0 && doubts.length === 0
+        ? ['Causes are ruled out only for the time that is recorded.']
+        : []),
+      ...doubts,
+    ],
+  };
+}
+
+/** A fault explains what its consequences would. Beside a fault that lasts throughout, a short hindrance explains nothing. */
+function withFaults(all: readonly Named[], matter: Period, couldExplain: (one: Named) => boolean) {
+  const faults = all.filter(({ fault }) => fault !== undefined);
+  const faultOf = (one: Named) => faults.find((fault) => isConsequence(one, fault));
+  const biting = faults.filter((fault) => all.some((one) => provesBite(one, fault) && couldExplain(one)));
+  const hasPlainCause =
+    biting.length > 0 ||
+    all.some((one) => couldExplain(one) && (one.strength?.isDown || one.harm || one.cause === paused));
+  const isCovered = biting.some(
+    (fault) => beginsWith(fault, matter) && sharedMs(fault, matter) > lengthOf(matter) * COVERED_RATIO,
+  );
+  const isSlight = (one: Named) => isCovered && !one.strength?.isDown && sharedMs(one, matter) < lengthOf(matter) / 2;
+  return {
+    faultOf,
+    /** It is a fault of which the records show no consequence, while they show one of another cause. */
+    isIdle: (one: Named) =>
+      one.fault !== undefined && !biting.some(({ fault }) => fault === one.fault) && hasPlainCause,
+    explains: (one: Named) =>
+      biting.some(({ fault }) => fault === one.fault) || (couldExplain(one) && !faultOf(one) && !isSlight(one)),
+  };
+}
+
+/** Nothing on the host needs repair for what a fault did. */
+const creditedTo = (fault: Named | undefined, one: Named & Told): Named & Told =>
+  fault ? { ...one, remark: 'an injected fault did this', advice: fault.advice } : one;
+
+const beginsWith = (cause: Period, effect: Period) => Math.abs(effect.fromUnixMs - cause.fromUnixMs) < LATE_MS;
+
+/** What began with the effect comes before what had long been there. */
+function mainFirst<One extends Named>(
+  reasons: readonly One[],
+  effect: Effect | null,
+  isIdle: (one: Named) => boolean,
+): One[] {
+  const rank = (one: One) => 2 * Number(effect !== null && beginsWith(one, effect)) - Number(isIdle(one));
+  return reasons.toSorted((a, b) => rank(b) - rank(a));
+}
+
+/** Each occurrence of each cause in the period. */
+export function findAll(facts: IndexedFacts): Named[] {
+  return Object.entries(causes).flatMap(([name, cause]) =>
+    cause
+      .find(facts)
+      .filter((one) => overlap(one, facts))
+      .map((one) => ({ ...one, name, cause })),
+  );
+}
+
+/** The nodes without a readable record whose silence could be the cause: they took the majority, or it began with the effect. */
+function suspectsOf({ nodes: all }: IndexedFacts, found: readonly Named[], effect: Effect | null): NodeFacts[] {
+  const silences = found.filter(
+    ({ cause, nodes }) => cause === unheard && nodes.some(({ problem }) => problem !== null),
+  );
+  const nodesIn = (some: readonly Named[]) => [...new Set(some.flatMap(({ nodes }) => nodes))];
+  if (2 * nodesIn(silences).length >= all.length) return nodesIn(silences);
+  return nodesIn(silences.filter((one) => effect !== null && Math.abs(one.fromUnixMs - effect.fromUnixMs) <= NEAR_MS));
+}
+
+function sayUnread(nodes: readonly NodeFacts[]): string {
+  if (nodes.length === 0) return '';
+  return `The record${nodes.length > 1 ? 's' : ''} of ${listed(nodes.map(({ name }) => name))} could not be read. `;
+}
+
+function canExplain({ cause, harm }: Named, effect: Effect | null): boolean {
+  if (effect === null) return !cause.explainsNothing || harm !== undefined;
+  return effect.isHarm ? harm?.text === effect.text : !cause.explainsNothing;
+}
+
+/** The causes that were not found. `period`: the time that matters. */
+function considered(facts: IndexedFacts, found: readonly Named[], period: Period) {
+  const isBlind = isPartlyUnrecorded(facts, period);
+  const others = Object.entries(causes)
+    .filter(([name, { needsNoRecord }]) => !found.some((one) => one.name === name) && (!isBlind || needsNoRecord))
+    .filter(([, rule]) => !rule.isFoundAsAnother?.(facts))
+    .map(([cause, rule]) => ({ cause, title: rule.title, text: rule.against(facts) }));
+  const unmeasured = others.flatMap(({ title, text }) => (text === null ? `"${title}"` : []));
+  return {
+    ruledOut: others.flatMap(({ text, ...other }) => (text === null ? [] : { ...other, text })),
+    doubts: [
+      ...(isBlind ? ['Causes are ruled out only if every node has a record of the time.'] : []),
+      ...(unmeasured.length > 0 ? [`Not measured, and so not ruled out: ${listed(unmeasured)}.`] : []),
+    ],
+  };
+}
+
+function unexplainedStart(effect: Period | null, reasons: Period | undefined): string[] {
+  if (effect === null || reasons === undefined || reasons.fromUnixMs - effect.fromUnixMs < LATE_MS) return [];
+  return [
+    `No cause is known for the first ${lasted({ fromUnixMs: effect.fromUnixMs, toUnixMs: reasons.fromUnixMs })}.`,
+  ];
+}
+
+export function withSymptomsFolded(all: readonly Named[]): Named[] {
+  const byName = Map.groupBy(all, ({ name }) => name);
+  const isAtSamePlace = (source: Named, one: Named) =>
+    source.nodes.length === 0 || one.nodes.length === 0 || source.nodes.some((node) => one.nodes.includes(node));
+  const covers = (source: Period, one: Period) =>
+    contains(source, one) || sharedMs(source, one) > lengthOf(one) * COVERED_RATIO;
+  const sourceOf = (one: Named) =>
+    one.symptomOf
+      ?.flatMap((name) => byName.get(name) ?? [])
+      .find((source) => source !== one && covers(widened(source, NEAR_MS), one) && isAtSamePlace(source, one));
+  const symptoms = Map.groupBy(all, sourceOf);
+  return (symptoms.get(undefined) ?? []).map((one) => ({
+    ...one,
+    evidence: [...one.evidence, ...(symptoms.get(one) ?? []).flatMap(({ evidence }) => evidence.slice(0, 1))],
+  }));
+}
+
+/**
+ * If a cause repeats on the same nodes, keeps only the occurrence that matters most. It counts the others of its rank,
+ * and shows all as evidence.
+ */
+function withoutRepeats(
+  facts: IndexedFacts,
+  all: readonly Named[],
+  {
+    rank,
+    matter,
+    faultOf,
+  }: { rank: (one: Named) => number; matter: Period; faultOf: (one: Named) => Named | undefined },
+): (Named & Told)[] {
+  const groups = Map.groupBy(all, (one) =>
+    [one.name, (one.fault ? one : faultOf(one))?.text, ...one.nodes.map(({ nodeId }) => nodeId)].join(),
+  );
+  return [...groups.values()].flatMap((group) => {
+    const [first, ...rest] = group.sort(
+      (a, b) => rank(b) - rank(a) || sharedMs(b, matter) - sharedMs(a, matter) || lengthOf(b) - lengthOf(a),
+    );
+    if (first === undefined) return [];
+    const dated = (one: Named) =>
+      one.evidence.slice(0, 1).map((proof) => ({ ...proof, text: `Also ${facts.when(one)}: ${proof.text}` }));
+    const repeats = rest.filter((one) => rank(one) === rank(first)).length;
+    return { ...first, repeats, evidence: [...first.evidence, ...rest.flatMap(dated)] };
+  });
+}
+
+function findingOf(facts: IndexedFacts, one: Named & Told, explains: boolean): Finding {
+  const { nextStep, remedies } = asNextStep(one.advice);
+  return {
+    cause: one.name,
+    title: one.cause.title,
+    text: clauseOf(facts, one),
+    ...periodOf(one),
+    nodeIds: one.nodes.map(({ nodeId }) => nodeId),
+    hostIds: [...new Set(one.nodes.map(({ hostId }) => hostId))],
+    evidence: one.evidence.slice(0, MOST_EVIDENCE),
+    explains,
+    nextStep,
+    remedies: remedies?.map((remedy) => ({ cluster: facts.clusterName, ...remedy })),
+  };
+}

@@ -1,0 +1,23 @@
+/** A host got another address while its node ran, so peers and clients no longer found it. */
+import { advice } from '../../../../state/failures/pure/advice.ts';
+import type { Cause } from '../cause.ts';
+import { alarmed, endings, readLog } from '../endings.ts';
+import { ifLinksAreKnown } from '../links.ts';
+
+export const addressChanged: Cause = {
+  title: 'Address changed',
+  brief: (nodes) => `changed address of ${nodes}`,
+  find: (facts) => [
+    ...endings(facts, { cause: 'addressChanged', mend: readLog }),
+    ...alarmed(facts, {
+      cause: 'addressChanged',
+      says: () => 'lost its address',
+      mend: ({ hostName }) =>
+        advice(`Give ${hostName} a fixed address. If the new one is to stay, enter it for the host.`, {
+          kind: 'checkHosts',
+          hosts: [hostName],
+        }),
+    }),
+  ],
+  against: (facts) => ifLinksAreKnown(facts, 'No node saw its host lose its address.'),
+};

@@ -1,0 +1,26 @@
+/** A client activated one of etcd's alarms. It is part of the replicated state, so no host is to blame. */
+import { advice } from '../../../../state/failures/pure/advice.ts';
+import { type Cause, inJournal, weights } from '../cause.ts';
+import { alarmsFor } from '../endings.ts';
+import { episodesOf, periodOf } from '../periods.ts';
+
+export const alarmActivated: Cause = {
+  title: 'Alarm activated by a client',
+  brief: () => 'alarm activated by a client',
+  explainsNothing: true,
+  find: (facts) =>
+    episodesOf(
+      facts.nodes.flatMap((node) => alarmsFor(node, 'alarmActivated').map((alarm) => ({ ...alarm, node }))),
+    ).map((episode) => ({
+      ...periodOf(episode),
+      nodes: [],
+      text: 'an alarm that a client had activated was in force',
+      harm: { text: 'Puts were refused', weight: weights.allClients },
+      evidence: episode.parts.map((alarm) => inJournal(alarm, alarm.node, `${alarm.node.name} refused puts for it.`)),
+      advice: advice('Find out who set it and why. It ends with etcdctl alarm disarm.', {
+        kind: 'readRunbook',
+        runbook: 'quota-reached',
+      }),
+    })),
+  against: () => 'No node reported an activated alarm.',
+};

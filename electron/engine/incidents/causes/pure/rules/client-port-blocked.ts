@@ -1,0 +1,154 @@
+/** A node ran and its peers heard it, but they or this console could not connect to its client port as they had before. */
+import { isBroken, type PathState } from '../../../../../../cluster-node/contract/probes.ts';
+import { type Advice, advice } from '../../../../state/failures/pure/advice.ts';
+import { type Cause, type Found, inChart, inJournal } from '../cause.ts';
+import { type IndexedFacts, type NodeFacts, wasAway } from '../facts.ts';
+import { during, endingAt, episodesOf, overlap, periodOf, widened } from '../periods.ts';
+import { cannotConnect, type Probe, probesOf, sinceFirstFailure } from '../refusals.ts';
+import { namesOf } from '../words.ts';
+
+/** A probe's result is this old at most. */
+const STALE_MS = 4000;
+
+const symptomOf = [
+  'certificatesExpired',
+  'peerRefused',
+  'outOfDescriptors',
+  'largePacketsLost',
+  'linkLossy',
+  'cpuStarved',
+  'addressChanged',
+  'nameUnresolved',
+];
+
+const runbook = { kind: 'readRunbook', runbook: 'clients-not-served' } as const;
+const openPort = (host: string) =>
+  advice(`Open the client port in the firewall of ${host}, and on the way to it.`, runbook);
+
+const ways: Readonly<Partial<Record<PathState, readonly [text: string, mend: (host: string) => Advice]>>> = {
+  dropped: ['got no reply, as behind a firewall', openPort],
+  rejected: ['were rejected, as by a firewall', openPort],
+  unresolved: [
+    'failed, because the host name did not resolve',
+    (host) => advice(`Make the name of ${host} resolve again, in DNS or in /etc/hosts.`, runbook),
+  ],
+  closed: ['were closed at once', () => advice('Find the client that holds too many connections.', runbook)],
+  unanswered: [
+    'were made, but no request arrived',
+    (host) => advice(`Look for a proxy or a filter in front of ${host}, and at its limit of open files.`, runbook),
+  ],
+  untrusted: [
+    'met a certificate of another CA or address',
+    (host) => advice(`The plan shows which files on ${host} differ: apply it.`, { kind: 'showPlan' }),
+  ],
+};
+
+export const clientPortBlocked: Cause = {
+  title: 'Client port blocked',
+  brief: (nodes) => `client port of ${nodes} blocked`,
+  explainsNothing: true,
+  find: (facts) => {
+    const blocked = facts.nodes.flatMap((node) => blockages(facts, node));
+    const byPeers = blocked.map((one) => {
+      const isAll = facts.nodes.every((node) =>
+        blocked.some((other) => other.nodes[0] === node && overlap(other, one)),
+      );
+      return { ...one, harm: cannotConnect(isAll) };
+    });
+    return [...byPeers, ...seenOnlyByConsole(facts)].map((one) => withInjectedFault(facts, one));
+  },
+  against: (facts) =>
+    !facts.brokenPaths?.some(({ state }) => ways[state]) &&
+    facts.nodes.every((node) =>
+      probesOf(facts, node).some((one) => one.state === 'ok' && one.by !== node && overlap(one, facts)),
+    )
+      ? 'Each client port answered the probes of its peers. The paths from other networks are not watched.'
+      : null,
+};
+
+/** If a fault began with the blockage, nobody should be sent to look for a firewall first. */
+function withInjectedFault({ faults }: IndexedFacts, found: Found): Found {
+  const fault = faults.find(({ fromUnixMs }) => Math.abs(fromUnixMs - found.fromUnixMs) <= STALE_MS);
+  if (fault === undefined) return found;
+  const text = `The fault "${fault.title}" was injected at that time. If clients are still cut off after it, follow the runbook.`;
+  return { ...found, advice: advice(text, runbook) };
+}
+
+function blockages(facts: IndexedFacts, node: NodeFacts): Found[] {
+  const probes = probesOf(facts, node);
+  const broken = probes.filter((probe) => ways[probe.state] && hadNoOtherReason(facts, node, probe));
+  const open = episodesOf(
+    probes.filter(({ state }) => state === 'ok'),
+    0,
+  );
+  return episodesOf(broken).flatMap((episode) => {
+    const way = ways[episode.parts[0]?.state ?? 'ok'];
+    if (way === undefined) return [];
+    const [how, mend] = way;
+    const probers = [...new Set(episode.parts.map(({ by }) => by))];
+    // If another node got through all the time, the fault may be at the prober's end.
+    const isShut = episode.parts.some((part) => during(open, part).length === 0);
+    const period = sinceFirstFailure(episode);
+    const text = 'was cut off from new clients';
+    return {
+      ...period,
+      nodes: isShut ? [node] : [],
+      strength: { isRejected: episode.parts.every(({ state }) => state !== 'dropped' && state !== 'unanswered') },
+      ...(isShut
+        ? { text, subject: { name: `${node.name} on ${node.hostName}`, plural: 'were cut off from new clients' } }
+        : { text: `${namesOf(probers)} could not reach ${node.name} as a client, although others could` }),
+      remark: `connections to the client port ${how}`,
+      evidence: probers.map((by) =>
+        inJournal(period, by, `Probes from ${by.name} to ${node.name} ${how}. They had worked before.`),
+      ),
+      advice: mend(node.hostName),
+      symptomOf,
+    };
+  });
+}
+
+/** No host is to blame: the peers get through, so the fault is on the way from the console's network. */
+function seenOnlyByConsole(facts: IndexedFacts): Found[] {
+  const broken = (facts.brokenPaths ?? []).flatMap((path) => {
+    const node = facts.nodes.find(({ memberSlot }) => memberSlot === path.memberSlot);
+    if (node === undefined || !ways[path.state] || !hadNoOtherReason(facts, node, { ...path, by: node })) return [];
+    const near = widened(path, STALE_MS);
+    const isSeenByPeers = probesOf(facts, node).some((probe) => isBroken(probe.state) && overlap(probe, near));
+    return isSeenByPeers ? [] : { ...sinceFirstFailure(periodOf(path)), state: path.state, node };
+  });
+  return episodesOf(broken).flatMap(({ parts, ...period }) => {
+    const way = ways[parts[0]?.state ?? 'ok'];
+    if (way === undefined) return [];
+    const [how, mend] = way;
+    const names = namesOf(parts.map(({ node }) => node));
+    const proof = `Probes from this console to ${names} ${how}. They had worked before, and no node's probes failed.`;
+    return {
+      ...period,
+      nodes: [],
+      text: `this console could not reach ${names} as a client`,
+      remark: `connections to the client port ${how}`,
+      harm: cannotConnect(false),
+      evidence: [inChart(period, [`${facts.clusterId}/clientService`], proof)],
+      advice: mend(namesOf(parts.map(({ node }) => ({ name: node.hostName })))),
+      symptomOf: [...symptomOf, 'linkCut', 'linkSlow', 'paused'],
+    };
+  });
+}
+
+/** A probe also fails if its node was away, or if the link between the two hosts was bad. */
+function hadNoOtherReason({ electionTimeoutMs }: IndexedFacts, node: NodeFacts, probe: Probe): boolean {
+  const lately = endingAt(probe.toUnixMs, STALE_MS);
+  const links = [
+    ...during(probe.by.samples, lately).map(({ peers }) =>
+      peers.find(({ memberSlot }) => memberSlot === node.memberSlot),
+    ),
+    ...during(node.samples, lately).map(({ peers }) =>
+      peers.find(({ memberSlot }) => memberSlot === probe.by.memberSlot),
+    ),
+  ];
+  // A call that has arrived and waits is a matter of the quorum or the disk.
+  const own = during(node.samples, lately);
+  const isIdle = own.every(({ hasQuorum }) => hasQuorum) && own.some(({ pendingRequests }) => pendingRequests === 0);
+  if (probe.state === 'unanswered' && !isIdle) return false;
+  return !wasAway(node, lately) && links.every((link) => (link?.silentMs ?? 0) < 2 * electionTimeoutMs);
+}

@@ -1,0 +1,48 @@
+/** Clients were refused again and again for who they are: their user, its permissions, or their certificate. */
+import { advice } from '../../../../state/failures/pure/advice.ts';
+import type { Cause } from '../cause.ts';
+import { ifCounted, type Refusal, turnedAway } from '../refusals.ts';
+
+const runbook = { kind: 'readRunbook', runbook: 'clients-not-served' } as const;
+const access = advice(
+  "Give the client the cluster's present certificates and addresses.",
+  { kind: 'showAccess' },
+  runbook,
+);
+
+const refusals: readonly Refusal[] = [
+  {
+    call: 'unauthenticated',
+    why: 'authentication is on, and the requests had no valid user',
+    advice: advice('Give the client a user, or switch authentication off (etcdctl auth disable, as root).', runbook),
+  },
+  {
+    call: 'denied',
+    why: 'authentication is on, and the user is unknown or lacks the permission',
+    advice: advice("Create the client's user, and grant it a role for these keys.", runbook),
+  },
+  {
+    handshake: 'untrusted',
+    why: 'the certificate was of another CA',
+    advice: access,
+    symptomOf: ['peerRefused'],
+  },
+  { handshake: 'noCertificate', why: 'it showed no certificate', advice: access },
+  { handshake: 'protocol', why: 'it spoke no TLS, or another version', advice: access },
+  {
+    handshake: 'aborted',
+    isCommon: true,
+    why: "the client broke off the handshake, as one does that does not trust the node's certificate",
+    advice: access,
+    // A client also gives up on a handshake that takes too long.
+    symptomOf: ['certificatesExpired', 'clientPortBlocked', 'largePacketsLost', 'linkLossy', 'cpuStarved', 'paused'],
+  },
+];
+
+export const clientsUnauthorized: Cause = {
+  title: 'Clients not authorized',
+  brief: () => 'clients not authorized',
+  explainsNothing: true,
+  find: (facts) => refusals.flatMap((refusal) => turnedAway(facts, refusal)),
+  against: (facts) => ifCounted(facts, 'No client was repeatedly refused for its user or its certificate.'),
+};

@@ -1,0 +1,29 @@
+/** A node's wall clock jumped. The protocol runs on monotonic clocks, so this shifts the times in its log and delays nothing. */
+import { advice } from '../../../../state/failures/pure/advice.ts';
+import { type Cause, inJournal } from '../cause.ts';
+import { eventsOf } from '../facts.ts';
+import { endingAt } from '../periods.ts';
+import { duration } from '../words.ts';
+
+export const clockStepped: Cause = {
+  title: 'Clock stepped',
+  brief: (nodes) => `clock of ${nodes} stepped`,
+  explainsNothing: true,
+  find: (facts) =>
+    facts.nodes.flatMap((node) =>
+      eventsOf(node, 'clockStepped').map(({ atUnixMs, ms = 0, text }) => {
+        const moment = endingAt(atUnixMs, 0);
+        return {
+          ...moment,
+          nodes: [node],
+          text: `${node.name}'s clock on ${node.hostName} jumped ${ms < 0 ? 'back' : 'ahead'} by ${duration(Math.abs(ms))}`,
+          advice: advice(`Keep the clock of ${node.hostName} right with NTP.`, {
+            kind: 'checkHosts',
+            hosts: [node.hostName],
+          }),
+          evidence: [inJournal(moment, node, `${node.name} ${text}.`)],
+        };
+      }),
+    ),
+  against: () => 'No node saw its wall clock jump against its monotonic clock.',
+};

@@ -1,0 +1,26 @@
+/** Files of a node's data folder were deleted, damaged or exchanged. */
+import { advice } from '../../../../state/failures/pure/advice.ts';
+import type { Cause } from '../cause.ts';
+import { alarmed, endings, ifExitsAreKnown, showLog } from '../endings.ts';
+import { isCurrent, type NodeFacts } from '../facts.ts';
+
+const cause = 'dataLost';
+
+const replace = (node: NodeFacts) =>
+  advice(
+    `The end of the log of ${node.name} says what is wrong with its data. If that cannot be repaired, replace the node.`,
+    showLog(node),
+    { kind: 'readRunbook', runbook: 'disk-or-host-dead' },
+  );
+const protect = (node: NodeFacts) =>
+  advice(`Find the program on ${node.hostName} that changes the data folder, such as a clean-up job.`, showLog(node));
+
+export const dataLost: Cause = {
+  title: 'Data files lost or damaged',
+  brief: (nodes) => `data of ${nodes} lost or damaged`,
+  find: (facts) => [
+    ...endings(facts, { cause, mend: replace }),
+    ...alarmed(facts, { cause, mend: protect, says: () => 'had lost files of its data folder' }),
+  ],
+  against: (facts) => (isCurrent(facts) ? ifExitsAreKnown(facts, 'No node missed a file or refused its data.') : null),
+};

@@ -1,0 +1,32 @@
+/** The disk answered with errors or damaged the log, or its file system became read-only. */
+import { advice } from '../../../../state/failures/pure/advice.ts';
+import { type Cause, type Found, inJournal } from '../cause.ts';
+import { alarmed, endings, ifExitsAreKnown } from '../endings.ts';
+import type { NodeFacts } from '../facts.ts';
+
+const mend = ({ name, hostName }: NodeFacts) =>
+  advice(
+    `Read the kernel's messages on ${hostName} (dmesg), and repair the file system. If the disk cannot be trusted, replace ${name}.`,
+    { kind: 'readRunbook', runbook: 'disk-or-host-dead' },
+  );
+
+export const diskFailed: Cause = {
+  title: 'Disk or file system failed',
+  brief: (nodes) => `failed disk on ${nodes}`,
+  find: (facts) => [
+    ...endings(facts, { cause: 'diskFailed', mend }),
+    ...alarmed(facts, { cause: 'diskFailed', mend, says: () => 'could not read back its log from its disk' }),
+    ...facts.nodes.flatMap(unnoticed),
+  ],
+  against: (facts) => ifExitsAreKnown(facts, 'No node met an error of its disk or a read-only file system.'),
+};
+
+/** A node that has nothing to write runs on. Only its record has ended. */
+function unnoticed(node: NodeFacts): Found[] {
+  const { present, samples, lastRun, readAtUnixMs, name, hostName } = node;
+  if (!present?.isDiskReadOnly || lastRun !== null) return [];
+  const period = { fromUnixMs: samples.at(-1)?.toUnixMs ?? readAtUnixMs - 1000, toUnixMs: readAtUnixMs };
+  const evidence = [inJournal(period, node, `${hostName} reports that the disk of ${name} takes no writes.`)];
+  const text = `the file system of ${name} on ${hostName} was read-only`;
+  return [{ ...period, nodes: [node], text, evidence, advice: mend(node) }];
+}

@@ -1,0 +1,24 @@
+/** An operator moved the leadership. */
+import { advice } from '../../../../state/failures/pure/advice.ts';
+import { type Cause, inAudit } from '../cause.ts';
+import { periodOf } from '../periods.ts';
+
+export const failover: Cause = {
+  title: 'Failover by an operator',
+  brief: () => 'failover by an operator',
+  needsNoRecord: true,
+  find: (facts) =>
+    facts.acts
+      .filter(({ kind }) => kind === 'failover')
+      .map((act) => ({
+        ...periodOf(act),
+        nodes: [],
+        text: `${act.who} asked for another leader`,
+        time: facts.at(act.fromUnixMs),
+        advice: advice('A short wait is part of a failover. See whether the cluster has a leader.', {
+          kind: 'showStatus',
+        }),
+        evidence: [inAudit(act)],
+      })),
+  against: () => 'This console asked for no failover.',
+};

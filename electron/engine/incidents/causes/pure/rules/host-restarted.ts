@@ -1,0 +1,19 @@
+/** The boot id of the host changed between two runs of the node. */
+import { advice } from '../../../../state/failures/pure/advice.ts';
+import type { Cause } from '../cause.ts';
+import { endings } from '../endings.ts';
+
+export const hostRestarted: Cause = {
+  title: 'Host restarted',
+  brief: (nodes) => `host of ${nodes} restarted`,
+  find: (facts) =>
+    endings(facts, {
+      cause: 'hostRestarted',
+      mend: ({ hostName }) =>
+        advice(`If nobody planned it, read the end of the previous boot on ${hostName} (journalctl -b -1 -e).`, {
+          kind: 'checkHosts',
+          hosts: [hostName],
+        }),
+    }),
+  against: () => 'No host changed its boot id.',
+};

@@ -1,0 +1,16 @@
+/** A run ended without recording or logging its exit, while the host stayed up. */
+import { advice } from '../../../../state/failures/pure/advice.ts';
+import type { Cause } from '../cause.ts';
+import { endings, showLog } from '../endings.ts';
+
+export const killed: Cause = {
+  title: 'Killed',
+  brief: (nodes) => `${nodes} killed`,
+  find: (facts) =>
+    endings(facts, {
+      cause: 'killed',
+      acts: ['nodeKill'],
+      mend: (node) => advice(`If nobody meant to, find out who sent the signal on ${node.hostName}.`, showLog(node)),
+    }),
+  against: () => 'No record ends abruptly without another explanation.',
+};

@@ -1,0 +1,43 @@
+/** A link stalled at its first large message, and new connections at their handshake, while small packets passed. */
+import type { Period } from '../../../../../contract/period.ts';
+import { type Cause, inJournal } from '../cause.ts';
+import type { IndexedFacts } from '../facts.ts';
+import { checkLinks, flawsOf, ifLinksAreKnown, interruptions, placeOf } from '../links.ts';
+import { overlap, periodOf } from '../periods.ts';
+import { probesOf } from '../refusals.ts';
+
+export const largePacketsLost: Cause = {
+  title: 'Large packets lost (MTU)',
+  brief: (nodes) => `large packets of ${nodes} lost`,
+  find: (facts) =>
+    interruptions(facts)
+      .filter(({ stuck }) => stuck.length > 0)
+      .map((group) => {
+        const probed = unanswered(facts, group);
+        const [byLinks, withProbes] = [placeOf(group.parts), placeOf([...group.parts, ...probed])];
+        const { nodes, words } = withProbes.nodes.length < byLinks.nodes.length ? withProbes : byLinks;
+        const told = new Map(group.stuck.map((flaw) => [`${flaw.receiver.name} ${flaw.text}.`, flaw]));
+        return {
+          ...periodOf(group),
+          nodes,
+          text: `${words} lost large packets`,
+          remark: 'small ones passed, as with an MTU that is too large for the path',
+          evidence: [...told].map(([text, flaw]) => inJournal(flaw, flaw.receiver, text)),
+          advice: checkLinks(
+            facts,
+            'Find the size that passes between the hosts (ping -M do -s 1472 ADDRESS, then smaller), and set their MTU to fit. Let ICMP pass, so that they can learn it.',
+          ),
+          symptomOf: ['cpuStarved'],
+        };
+      }),
+  isFoundAsAnother: (facts) => flawsOf(facts).some((one) => one.flaw === 'largePackets' && overlap(one, facts)),
+  against: (facts) => ifLinksAreKnown(facts, 'No handshake between nodes stalled while small packets passed.'),
+};
+
+/** A link between two followers may carry no large message. Their probes of each other's client port do. */
+function unanswered(facts: IndexedFacts, period: Period) {
+  return facts.nodes.flatMap((sender) => {
+    const failed = probesOf(facts, sender).filter((probe) => probe.state === 'unanswered' && overlap(probe, period));
+    return [...new Set(failed.map(({ by }) => by))].map((receiver) => ({ sender, receiver, ...periodOf(period) }));
+  });
+}

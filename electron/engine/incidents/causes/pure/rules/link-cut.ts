@@ -1,0 +1,58 @@
+/** Both nodes were running, and one of them heard nothing from the other. */
+
+import { listed } from '../../../../../../cluster-node/contract/wording.ts';
+import { type Cause, inJournal, type Silence } from '../cause.ts';
+import {
+  checkLinks,
+  hasFlaws,
+  interruptions,
+  type LinkEpisode,
+  longestSilenceMs,
+  placeOf,
+  reportsIn,
+} from '../links.ts';
+import { lengthOf, periodOf } from '../periods.ts';
+import { duration } from '../words.ts';
+
+const UNREAD_MS = 4000;
+
+/** The link was still silent at the end of the episode's first sample, so that one tells when the silence began. */
+function silenceOf(link: LinkEpisode): Silence {
+  const [first] = link.parts;
+  const fromUnixMs = first ? first.toUnixMs - (first.silentMs ?? 0) : link.fromUnixMs;
+  const toUnixMs = Math.min(link.toUnixMs, fromUnixMs + longestSilenceMs(link));
+  return { from: link.sender.memberSlot, to: link.receiver.memberSlot, fromUnixMs, toUnixMs };
+}
+
+export const linkCut: Cause = {
+  title: 'Link cut or one-way',
+  brief: (nodes) => `network cut at ${nodes}`,
+  find: (facts) =>
+    interruptions(facts)
+      .filter(({ cut, stuck }) => cut.length > 0 && stuck.length === 0)
+      .map(({ cut, ...period }) => {
+        const { nodes, words } = placeOf(cut);
+        const isOneWay = !cut.some((a) => cut.some((b) => a.sender === b.receiver && a.receiver === b.sender));
+        const ways = listed([...new Set(cut.map(({ sender, receiver }) => `from ${sender.name} to ${receiver.name}`))]);
+        return {
+          ...periodOf(period),
+          nodes,
+          strength: { silences: cut.map(silenceOf) },
+          text: `${words} ${isOneWay ? 'worked only one way' : 'carried no messages'}`,
+          remark: isOneWay ? `nothing arrived ${ways}` : undefined,
+          advice: checkLinks(facts, 'Look for a firewall rule or a route that keeps the hosts from the peer port.'),
+          evidence: cut.map((link) =>
+            inJournal(
+              link,
+              link.receiver,
+              `${link.receiver.name} heard nothing from ${link.sender.name} for ${duration(longestSilenceMs(link))} while both were running.`,
+            ),
+          ),
+          // A starved node can leave one of its connections unread for a second or two.
+          symptomOf: ['addressChanged', 'packetsCorrupted', ...(lengthOf(period) <= UNREAD_MS ? ['cpuStarved'] : [])],
+        };
+      }),
+  isFoundAsAnother: hasFlaws,
+  against: (facts) =>
+    reportsIn(facts).length === 0 ? null : 'No link stayed silent while both of its ends were running.',
+};

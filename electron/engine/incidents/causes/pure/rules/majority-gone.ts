@@ -1,0 +1,28 @@
+/** Too few nodes could vote together. Other causes say why each one could not. */
+import { advice } from '../../../../state/failures/pure/advice.ts';
+import { type Cause, inChart, nodeSeries } from '../cause.ts';
+import { withoutMajority } from '../effect.ts';
+
+export const majorityGone: Cause = {
+  title: 'Majority gone',
+  brief: () => 'majority of nodes gone',
+  explainsNothing: true,
+  find: (facts) =>
+    withoutMajority(facts).map((period) => ({
+      ...period,
+      nodes: [],
+      text: 'the cluster had no majority',
+      advice: advice('Bring back enough nodes for a majority.', { kind: 'readRunbook', runbook: 'no-quorum' }),
+      evidence: [
+        inChart(
+          period,
+          nodeSeries(facts.nodes, 'believedLeader'),
+          `At least half of the ${facts.nodes.length} nodes were down, paused, without a working disk or cut off.`,
+        ),
+      ],
+    })),
+  against: (facts) =>
+    facts.samples.some(({ hasQuorum }) => hasQuorum)
+      ? 'The cluster never lost its majority for more than a moment.'
+      : null,
+};

@@ -1,0 +1,27 @@
+/** The process or its host had no file descriptor left for the log, or for new connections. */
+import { advice } from '../../../../state/failures/pure/advice.ts';
+import type { Cause } from '../cause.ts';
+import { alarmed, endings, ifExitsAreKnown, showLog } from '../endings.ts';
+import type { NodeFacts } from '../facts.ts';
+import { cannotConnect } from '../refusals.ts';
+
+const cause = 'outOfDescriptors';
+const mend = (node: NodeFacts) =>
+  advice(
+    `Close connections that clients do not need, or raise the limit of open files of ${node.name} and of ${node.hostName} (fs.file-max).`,
+    showLog(node),
+  );
+
+export const outOfDescriptors: Cause = {
+  title: 'Out of file descriptors',
+  brief: (nodes) => `${nodes} out of file descriptors`,
+  find: (facts) => [
+    ...endings(facts, { cause, mend }),
+    ...alarmed(facts, {
+      cause,
+      mend,
+      says: (kind) => (kind === 'descriptorsShort' ? 'was short of file descriptors' : 'ran out of file descriptors'),
+    }).map((one) => ({ ...one, harm: cannotConnect(false) })),
+  ],
+  against: (facts) => ifExitsAreKnown(facts, 'No node ended or raised an alarm for lack of file descriptors.'),
+};

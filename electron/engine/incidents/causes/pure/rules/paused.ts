@@ -1,0 +1,86 @@
+/** The event loop had one long stall that lack of CPU time does not explain. */
+import { advice, joined } from '../../../../state/failures/pure/advice.ts';
+import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
+import { pauseIn } from '../effect.ts';
+import { endings, showLog } from '../endings.ts';
+import { atWorst, type IndexedFacts, type NodeFacts, type Sample } from '../facts.ts';
+import { lengthOf } from '../periods.ts';
+import { duration } from '../words.ts';
+
+const SHORTEST_MS = 300;
+
+export const paused: Cause = {
+  title: 'Process paused',
+  brief: (nodes) => `${nodes} frozen`,
+  find: (facts) => [
+    ...facts.nodes.flatMap((node) => [...pastPauses(node), ...lastingPause(facts, node)]),
+    ...endings(facts, { cause: 'paused', mend }),
+  ],
+  against: (facts) =>
+    atWorst(
+      facts,
+      (sample) => (isLong(sample) && isForCpu(sample) ? 0 : sample.longestPauseMs),
+      (ms) => `Apart from long waits for a CPU, the longest pause of an event loop was ${duration(ms)}.`,
+    ),
+};
+
+const isLong = (sample: Sample) => lengthOf(pauseIn(sample)) >= SHORTEST_MS;
+const isForCpu = (sample: Sample) => (sample.cpuWaitMs ?? 0) >= lengthOf(pauseIn(sample)) / 2;
+
+function pastPauses(node: NodeFacts): Found[] {
+  return node.samples
+    .filter((sample) => isLong(sample) && !isForCpu(sample))
+    .map((sample) => {
+      const pause = pauseIn(sample);
+      const isBusy = (sample.cpuRunMs ?? 0) + (sample.cpuWaitMs ?? 0) >= lengthOf(pause) * 0.8;
+      const cpu = `it ran for ${duration(sample.cpuRunMs)} and waited for a CPU for ${duration(sample.cpuWaitMs)}`;
+      return {
+        ...pause,
+        nodes: [node],
+        ...(isBusy ? busy(node) : frozen(node)),
+        advice: isBusy
+          ? advice(`See what ${node.name} did then, such as a compaction or a large request.`, showLog(node))
+          : mend(node),
+        evidence: [
+          inChart(
+            sample,
+            nodeSeries([node], 'eventLoopLagMs'),
+            `${node.name} paused for ${duration(lengthOf(pause))}; within ${duration(sample.spanMs)} ${cpu}.`,
+          ),
+        ],
+        symptomOf: ['cpuStarved', ...(isBusy ? ['snapshot', 'catchUp', 'clientsLoad'] : [])],
+      };
+    });
+}
+
+/** The process is there, but its record has ended and nobody hears from it. */
+function lastingPause(facts: IndexedFacts, node: NodeFacts): Found[] {
+  const period = node.standstill;
+  if (period === null) return [];
+  const proof = `The process of ${node.name} exists, but it records nothing and answers nobody.`;
+  return [
+    {
+      ...period,
+      ...frozen(node),
+      nodes: [node],
+      time: `${facts.at(period.fromUnixMs)} and has not resumed`,
+      evidence: [inChart(period, nodeSeries(facts.nodes, 'decidedUpTo'), proof)],
+      advice: joined([
+        mend(node),
+        advice(`Restart ${node.name} if it stays frozen.`, { kind: 'restartNode', node: node.name }),
+      ]),
+    },
+  ];
+}
+
+const frozen = ({ name }: NodeFacts) => ({ text: 'was frozen', subject: { name, plural: 'were frozen' } });
+const busy = ({ name }: NodeFacts) => ({
+  text: 'was busy with one task',
+  subject: { name, plural: 'were each busy with one task' },
+});
+
+const mend = (node: NodeFacts) =>
+  advice(
+    `Look for what stops processes on ${node.hostName}: a signal, swapping, or a pause or migration of the machine.`,
+    showLog(node),
+  );

@@ -1,0 +1,69 @@
+/** Two nodes reached each other, and one refused the other's certificate, identity or data. */
+import type { LinkFlaw } from '../../../../../../cluster-node/contract/recording.ts';
+import { type Advice, advice } from '../../../../state/failures/pure/advice.ts';
+import { asSentence } from '../../../../state/failures/pure/wording.ts';
+import { type Cause, inJournal } from '../cause.ts';
+import { showLog } from '../endings.ts';
+import type { NodeFacts } from '../facts.ts';
+import { type Flaw, ifLinksAreKnown, placeOf, refusalsOf } from '../links.ts';
+import { episodesOf, periodOf } from '../periods.ts';
+import { namesOf } from '../words.ts';
+
+const putBack = (node: NodeFacts) =>
+  advice(`The plan shows which files of ${node.name} differ: apply it.`, { kind: 'showPlan' });
+
+/** The most telling first. */
+const ways: readonly (readonly [LinkFlaw, why: string, mend: (node: NodeFacts) => Advice])[] = [
+  [
+    'data',
+    'its data is older than before or on another disk, or its release cannot read the log',
+    ({ name }) =>
+      advice(`Do what the alarm says. A node that has lost data must not vote, so replace ${name}.`, {
+        kind: 'readRunbook',
+        runbook: 'disk-or-host-dead',
+      }),
+  ],
+  ['identity', 'another node or cluster answers at its address, or it has the certificate of one', putBack],
+  [
+    'expired',
+    'its certificate has expired, or a clock is wrong',
+    () =>
+      advice('Check the clocks, then replace the certificates.', {
+        kind: 'readRunbook',
+        runbook: 'certificates-expired',
+      }),
+  ],
+  ['certificate', 'its certificate is of another CA', putBack],
+];
+
+const refusedIn = ({ flaw, sender, receiver }: Flaw) => (flaw === 'refusedByPeer' ? receiver : sender);
+
+export const peerRefused: Cause = {
+  title: 'Peer refused',
+  brief: (nodes) => `peer connections refused at ${nodes}`,
+  find: (facts) =>
+    episodesOf(refusalsOf(facts), 0).flatMap((episode) => {
+      const flaws = [...new Set(episode.parts.flatMap((part) => part.flaws))];
+      const refused = [...new Set(flaws.map(refusedIn))];
+      const nodes = refused.length === 1 ? refused : placeOf(episode.parts).nodes;
+      const [node] = nodes;
+      if (node === undefined) return [];
+      const others = flaws.flatMap(({ sender, receiver }) => [sender, receiver]).filter((one) => !nodes.includes(one));
+      const [way, why, mend] = ways.find(([one]) => flaws.some(({ flaw }) => flaw === one)) ?? [];
+      const did = refused.includes(node) ? `was refused by ${namesOf(others)}` : `refused ${namesOf(others)}`;
+      const told = new Map(flaws.map((flaw) => [`${flaw.receiver.name} reported: ${flaw.text}`, flaw]));
+      return {
+        ...periodOf(episode),
+        nodes,
+        text: nodes.length === 1 ? `${node.name} on ${node.hostName} ${did}` : `${namesOf(nodes)} refused each other`,
+        remark:
+          refused.includes(node) && nodes.length === 1
+            ? why
+            : way && `over ${way === 'data' || way === 'identity' ? way : 'certificates'}`,
+        evidence: [...told].map(([text, flaw]) => inJournal(flaw, flaw.receiver, asSentence(text))),
+        advice: mend?.(node) ?? advice(`The log of ${node.name} has the reason.`, showLog(node)),
+        symptomOf: flaws.some(({ flaw }) => flaw === 'expired') ? ['certificatesExpired'] : [],
+      };
+    }),
+  against: (facts) => ifLinksAreKnown(facts, 'No node refused the certificate, identity or data of a peer.'),
+};

@@ -1,0 +1,46 @@
+/** Requests or connections were refused again and again, because they exceed a limit of the node or cannot be met. */
+import { advice } from '../../../../state/failures/pure/advice.ts';
+import type { Cause } from '../cause.ts';
+import { ifCounted, type Refusal, turnedAway } from '../refusals.ts';
+
+const runbook = { kind: 'readRunbook', runbook: 'clients-not-served' } as const;
+
+const refusals: readonly Refusal[] = [
+  {
+    call: 'tooLarge',
+    why: 'the request was too large',
+    advice: advice('Make the client send less in one request.', runbook),
+  },
+  {
+    call: 'overloaded',
+    why: 'too many requests waited, or the answer was too costly',
+    advice: advice('Make the client read in pages, and send fewer requests at once.', runbook),
+    symptomOf: ['slowDisk', 'majorityGone'],
+  },
+  {
+    call: 'rejected',
+    isCommon: true,
+    why: 'the request cannot be met, as for a compacted revision, an expired lease or a bad argument',
+    advice: advice("The client's log has the error. Make it stop repeating the request.", runbook),
+  },
+  {
+    call: 'internal',
+    why: 'the requests ended with an internal error',
+    advice: advice("The nodes' logs have the error.", runbook),
+    symptomOf: ['alarmActivated'],
+  },
+  {
+    handshake: 'overLimit',
+    why: 'the node had too many connections',
+    advice: advice('Find the client that holds too many connections.', runbook),
+  },
+];
+
+export const requestRefused: Cause = {
+  title: 'Requests refused',
+  brief: () => 'requests refused',
+  explainsNothing: true,
+  find: (facts) => refusals.flatMap((refusal) => turnedAway(facts, refusal)),
+  against: (facts) =>
+    ifCounted(facts, 'No request or connection was repeatedly refused as too large, too many or invalid.'),
+};

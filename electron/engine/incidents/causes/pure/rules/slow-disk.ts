@@ -1,0 +1,142 @@
+/** Log syncs were slow. The device's own counters show whether the device was the reason. */
+
+import { DISK_HANGS_AFTER_MS, SLOW_SYNC_MS } from '../../../../../../cluster-node/contract/conditions.ts';
+import type { Period } from '../../../../../contract/period.ts';
+import { advice } from '../../../../state/failures/pure/advice.ts';
+import { type Cause, type Found, hostSeries, inChart, nodeSeries } from '../cause.ts';
+import { neighbourOf, remarks } from '../culprits.ts';
+import {
+  atWorst,
+  hangOf,
+  hearsay,
+  type IndexedFacts,
+  longestPauseMs,
+  type NodeFacts,
+  type Sample,
+  standsOut,
+} from '../facts.ts';
+import { type Episode, episodesOf, lengthOf, periodOf, widened } from '../periods.ts';
+import { highest, limitOver, lowest, median, total, usual } from '../statistics.ts';
+import { duration, percent } from '../words.ts';
+
+const SLOW_MS = { atLeast: SLOW_SYNC_MS, atMost: 2 * SLOW_SYNC_MS };
+/** One sync of this length is enough. Shorter ones must continue for `LASTING_MS`. */
+const STALL_MS = 500;
+const LASTING_MS = 1500;
+/** One sync takes a few requests to the device. */
+const REQUESTS_PER_SYNC = 4;
+/** In a starved process, a sync waits for a CPU a few times at most. */
+const PAUSES_PER_SYNC = 4;
+const SATURATED_RATIO = 0.9;
+/** If one sync takes this share of an episode, the disk hung. */
+const STALLED_RATIO = 0.6;
+
+const typicalMs = (sample: Sample) => sample.fsyncP50Ms;
+/** If the process was frozen during a sync, the measured time includes that pause. */
+const withoutPause = (ms: number | null, sample: Sample) => Math.max(0, (ms ?? 0) - (sample.longestPauseMs ?? 0));
+
+const atLongest = (ms: number) => (ms >= DISK_HANGS_AFTER_MS ? 'hung' : `took up to ${duration(ms)} a sync`);
+
+const mend = ({ name, hostName }: NodeFacts) =>
+  advice(
+    `Keep other programs off the data disk of ${hostName}. If it stays slow, move or replace ${name}.`,
+    { kind: 'checkHosts', hosts: [hostName] },
+    { kind: 'readRunbook', runbook: 'disk-or-host-dead' },
+  );
+
+export const slowDisk: Cause = {
+  title: 'Disk slow',
+  brief: (nodes) => `slow disk on ${nodes}`,
+  find: (facts) => {
+    const usualMs = lowest(facts.nodes, ({ samples }) => usual(samples, typicalMs));
+    return facts.nodes.flatMap((node) => [
+      ...slowEpisodes(node, limitOver(usualMs, SLOW_MS)).map((episode) => measured(facts, node, episode)),
+      ...unrecorded(node),
+    ]);
+  },
+  against: (facts) =>
+    atWorst(
+      facts,
+      // Every sample has a pause of a few milliseconds. Subtracting it from a fast sync would leave nothing.
+      (sample) =>
+        (typicalMs(sample) ?? 0) < SLOW_MS.atLeast ? typicalMs(sample) : withoutPause(typicalMs(sample), sample),
+      (ms) => `No disk stayed slow; apart from pauses, the median sync of a sample took at most ${duration(ms)}.`,
+    ),
+};
+
+function slowEpisodes(node: NodeFacts, limitMs: number): Episode<Sample>[] {
+  // A sync that was interrupted by a pause may end in the next sample.
+  const isStalled = (sample: Sample) =>
+    (sample.longestSyncMs ?? 0) - longestPauseMs(node, widened(sample, 100)) >= STALL_MS;
+  const slow = node.samples.filter(
+    (sample) => !sample.isDiskFull && (withoutPause(typicalMs(sample), sample) >= limitMs || isStalled(sample)),
+  );
+  return episodesOf(slow).filter(({ parts }) => total(parts, lengthOf) >= LASTING_MS || parts.some(isStalled));
+}
+
+function measured(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sample>): Found {
+  const longestMs = highest(episode.parts, ({ longestSyncMs }) => longestSyncMs) ?? 0;
+  const medianMs = median(episode.parts, typicalMs) ?? 0;
+  // The median knows only the syncs that ended.
+  const isSteady = medianMs >= SLOW_MS.atLeast && longestMs < Math.max(DISK_HANGS_AFTER_MS, medianMs * 2);
+  const did = isSteady ? `took ${duration(medianMs)} a sync` : atLongest(longestMs);
+  const device = deviceVerdict(episode.parts, isSteady ? medianMs : longestMs);
+  const usually = duration(usual(node.samples, typicalMs));
+  return {
+    ...periodOf(episode),
+    nodes: [node],
+    text: `${node.name}'s disk on ${node.hostName} ${did}`,
+    strength:
+      isSteady && longestMs < lengthOf(episode) * STALLED_RATIO ? { delayMs: medianMs } : { stalledMs: longestMs },
+    remark: remarks(device.remark, neighbourOf(node, episode, 'disk')),
+    advice: mend(node),
+    evidence: [
+      inChart(
+        episode,
+        nodeSeries(facts.nodes, 'fsyncP99Ms'),
+        `Syncs of ${node.name} took up to ${duration(longestMs)}, and usually ${usually}.`,
+      ),
+      inChart(episode, hostSeries(node, 'ioPressureRatio'), device.proof),
+    ],
+    symptomOf: [
+      ...(medianMs > longestPauseMs(node, episode) * PAUSES_PER_SYNC ? [] : ['cpuStarved']),
+      'diskFull',
+      ...(isSteady && standsOut(facts, episode, typicalMs) ? [] : ['snapshot', 'clientsLoad']),
+    ],
+  };
+}
+
+function deviceVerdict(samples: readonly Sample[], syncMs: number): { remark?: string; proof: string } {
+  const busy = median(samples, ({ deviceBusyRatio }) => deviceBusyRatio);
+  if (busy === null) return { proof: 'It is unknown whether the device was slow: the kernel has no counters for it.' };
+  const requestMs = highest(samples, (sample) => Math.max(sample.deviceWriteMs ?? 0, sample.deviceFlushMs ?? 0)) ?? 0;
+  const isDevice = requestMs * REQUESTS_PER_SYNC >= syncMs || busy >= SATURATED_RATIO;
+  return {
+    remark: isDevice ? 'the device was slow' : 'only the sync, not the device',
+    proof: `The device took up to ${duration(requestMs)} per write or flush and was ${percent(busy)} busy.`,
+  };
+}
+
+/** A hung disk also blocks the node's own flight record, so this uses what the node told its peers and the console. */
+function unrecorded(node: NodeFacts): Found[] {
+  const hang = hangOf(node);
+  const pending =
+    hang && !node.samples.some(({ fromUnixMs }) => fromUnixMs > hang.fromUnixMs + STALL_MS)
+      ? [{ ...hang, syncMs: lengthOf(hang) }]
+      : [];
+  const reports = hearsay(node).filter(({ syncMs, isDiskFull }) => (syncMs ?? 0) >= STALL_MS && !isDiskFull);
+  return episodesOf<Period & { syncMs: number | null }>([...reports, ...pending]).map((episode) => ({
+    ...periodOf(episode),
+    nodes: [node],
+    text: `${node.name}'s disk on ${node.hostName} ${atLongest(highest(episode.parts, ({ syncMs }) => syncMs) ?? 0)}`,
+    strength: { stalledMs: lengthOf(episode) },
+    advice: mend(node),
+    evidence: [
+      inChart(
+        episode,
+        nodeSeries([node], 'fsyncP99Ms'),
+        `${node.name} reported this while it lasted. Its own record of that time is missing.`,
+      ),
+    ],
+  }));
+}

@@ -1,0 +1,29 @@
+/** Nodes wrote a snapshot. All do so at the same slot, so no single host is to blame. */
+
+import { advice } from '../../../../state/failures/pure/advice.ts';
+import { type Cause, inJournal } from '../cause.ts';
+import { eventsOf } from '../facts.ts';
+import { episodesOf, lengthOf, periodOf } from '../periods.ts';
+import { duration, namesOf } from '../words.ts';
+
+export const snapshot: Cause = {
+  title: 'Snapshot',
+  brief: (nodes) => `snapshot on ${nodes}`,
+  find: (facts) =>
+    episodesOf(facts.nodes.flatMap((node) => eventsOf(node, 'snapshotTaken').map((event) => ({ ...event, node })))).map(
+      (episode) => ({
+        ...periodOf(episode),
+        nodes: [],
+        text: `${namesOf(episode.parts.map(({ node }) => node))} wrote a snapshot`,
+        time: facts.at(episode.fromUnixMs),
+        advice: advice('Snapshots are routine. If they delay commits, compact the history, so that they are smaller.', {
+          kind: 'readRunbook',
+          runbook: 'quota-reached',
+        }),
+        evidence: episode.parts.map((event) =>
+          inJournal(event, event.node, `${event.node.name} ${event.text} in ${duration(lengthOf(event))}.`),
+        ),
+      }),
+    ),
+  against: () => 'No node finished a snapshot.',
+};

@@ -1,0 +1,47 @@
+/** No peer heard the node, and its own record cannot be read. Its host may be off, frozen or cut off. */
+import { advice } from '../../../../state/failures/pure/advice.ts';
+import { type Cause, inChart, nodeSeries } from '../cause.ts';
+import { showLog } from '../endings.ts';
+import { hearsay } from '../facts.ts';
+import { contains, episodesOf, periodOf } from '../periods.ts';
+
+export const unheard: Cause = {
+  title: 'Silent for an unknown reason',
+  brief: (nodes) => `${nodes} silent, reason unknown`,
+  explainsNothing: true,
+  find: (facts) =>
+    facts.nodes
+      .filter(({ problem, samples }) => problem !== null || samples.length === 0)
+      .flatMap((node) =>
+        episodesOf(
+          hearsay(node).filter(
+            ({ heartbeats, silentMs }) => heartbeats === 0 && (silentMs ?? 0) > facts.electionTimeoutMs,
+          ),
+        )
+          .filter((episode) => !node.reports.some((report) => report.heartbeats && contains(episode, report)))
+          .map((episode) => ({
+            ...periodOf(episode),
+            nodes: [node],
+            text: `no recorded node heard ${node.name} on ${node.hostName}`,
+            advice:
+              node.problem === null || node.isHostReachable
+                ? advice(
+                    `${node.hostName} answers. Read the log of ${node.name}, and check its data disk.`,
+                    showLog(node),
+                  )
+                : advice(
+                    `See whether ${node.hostName} has power and a network. If it is gone for good, replace ${node.name}.`,
+                    { kind: 'readRunbook', runbook: 'disk-or-host-dead' },
+                  ),
+            symptomOf: ['faultInjected'],
+            evidence: [
+              inChart(
+                episode,
+                nodeSeries(facts.nodes, 'decidedUpTo'),
+                `No heartbeat came from ${node.name}, and it provided no record of that time.`,
+              ),
+            ],
+          })),
+      ),
+  against: () => 'Every node was heard by a peer or provided its own record.',
+};

@@ -1,0 +1,43 @@
+import { setTimeout as pause } from 'node:timers/promises';
+import { implement } from '@orpc/server';
+import { changesOf } from '../../../contract/changes.ts';
+import { incidentCalls } from '../../../contract/incidents.ts';
+import type { GapFiller } from '../../monitoring/recordings/gap-filler.ts';
+import { happeningsIn, type IncidentParts } from './happenings.ts';
+import type { IncidentWatch } from './incident-watch.ts';
+import { addNote, removeNote } from './notes.ts';
+import { periodJournal } from './period-journal.ts';
+
+const os = implement(incidentCalls);
+/** A hung host must not delay the incidents that are already in the fleet file. */
+const FILL_PATIENCE_MS = 3000;
+
+export interface IncidentCallParts extends IncidentParts {
+  readonly watch: IncidentWatch;
+  readonly gaps: Pick<GapFiller, 'fill'>;
+}
+
+export function incidentHandlers(parts: IncidentCallParts) {
+  const { store, incidents, watch, gaps } = parts;
+  return os.router({
+    list: os.list.handler(async () => {
+      await watch.catchUp();
+      return incidents.list();
+    }),
+    changes: os.changes.handler(({ signal }) => changesOf(incidents.watch(signal))),
+    markRead: os.markRead.handler(({ input }) => incidents.markRead(input.upToIncidentId)),
+    takeNews: os.takeNews.handler(() => incidents.takeNews()),
+    thresholds: os.thresholds.handler(() => incidents.thresholds),
+    setThresholds: os.setThresholds.handler(({ input }) => incidents.setThresholds(input)),
+    addNote: os.addNote.handler(({ input }) => addNote(store, input)),
+    removeNote: os.removeNote.handler(({ input }) => removeNote(store, input.noteId)),
+    happenings: os.happenings.handler(async ({ input }) => {
+      await Promise.race([gaps.fill(input.clusterId), pause(FILL_PATIENCE_MS, undefined, { ref: false })]);
+      return happeningsIn(parts, input);
+    }),
+    journal: os.journal.handler(({ input }) => {
+      store.cluster(input.clusterId);
+      return periodJournal(parts, input);
+    }),
+  });
+}

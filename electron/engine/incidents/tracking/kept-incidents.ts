@@ -1,0 +1,85 @@
+/** The incidents and their thresholds in the fleet file, and which notifications were sent. */
+import { type Incident, type Thresholds, thresholdsSchema } from '../../../contract/incidents.ts';
+import { latest } from '../../state/operations/latest.ts';
+import type { FleetStore } from '../../state/store/store.ts';
+import { IncidentLog } from './pure/incident-log.ts';
+import { type KeptSymptom, keptSymptomSchema } from './pure/kept-symptom.ts';
+import type { SymptomLog } from './pure/symptom-log.ts';
+
+const INCIDENT = 'incident';
+const THRESHOLDS = ['setting', 'incidentThresholds'] as const;
+
+export class KeptIncidents {
+  readonly #store: FleetStore;
+  readonly #log: IncidentLog;
+  readonly #listeners = new Set<() => void>();
+  #saved: readonly KeptSymptom[];
+  #thresholds: Thresholds;
+
+  constructor(store: FleetStore) {
+    this.#store = store;
+    this.#saved = store.listDocuments(INCIDENT, keptSymptomSchema, Number.POSITIVE_INFINITY);
+    this.#log = new IncidentLog(this.#saved);
+    this.#thresholds = store.getDocument(...THRESHOLDS, thresholdsSchema) ?? thresholdsSchema.parse({});
+  }
+
+  get thresholds(): Thresholds {
+    return this.#thresholds;
+  }
+
+  setThresholds(thresholds: Thresholds): Thresholds {
+    this.#store.putDocument(...THRESHOLDS, thresholds);
+    this.#thresholds = thresholds;
+    return thresholds;
+  }
+
+  /** Newest first. */
+  list(): Incident[] {
+    return [...this.#log.incidents];
+  }
+
+  watch(signal?: AbortSignal): AsyncGenerator<Incident[], void, void> {
+    const subscribe = (onChange: () => void) => {
+      this.#listeners.add(onChange);
+      return () => this.#listeners.delete(onChange);
+    };
+    return latest({ read: () => this.list(), subscribe, signal });
+  }
+
+  /** Runs `work` and stores what it changed. */
+  change(work: (log: SymptomLog) => void): void {
+    this.#log.change(work);
+    this.#save();
+  }
+
+  markRead(upToIncidentId: number): void {
+    const unread = this.list().filter(({ isRead, incidentId }) => !isRead && incidentId <= upToIncidentId);
+    this.#log.mark(unread, () => ({ isRead: true }));
+    this.#save();
+  }
+
+  /** An incident that the operator has already read about needs no notification. */
+  takeNews(): Incident[] {
+    const news = this.list().filter(({ told, isRead, endedAtUnixMs }) =>
+      told === 'nothing' ? !isRead : told === 'beginning' && endedAtUnixMs !== null,
+    );
+    this.#log.mark(news, ({ endedAtUnixMs }) => ({ told: endedAtUnixMs === null ? 'beginning' : 'end' }));
+    this.#save();
+    return news;
+  }
+
+  /** If the disk is full, a later call stores the changes. */
+  #save(): void {
+    const { symptoms } = this.#log;
+    if (symptoms === this.#saved) return;
+    for (const listener of this.#listeners) listener();
+    const before = new Map(this.#saved.map((symptom) => [symptom.incidentId, symptom]));
+    for (const symptom of symptoms) {
+      const { incidentId } = symptom;
+      if (before.get(incidentId) !== symptom) this.#store.putDocument(INCIDENT, String(incidentId), symptom);
+      before.delete(incidentId);
+    }
+    for (const incidentId of before.keys()) this.#store.removeDocument(INCIDENT, String(incidentId));
+    this.#saved = symptoms;
+  }
+}

@@ -1,0 +1,46 @@
+/** Reads the logs of a cluster's nodes and the journals of their hosts for a period. */
+import { MAX_PAGE_LINES } from '../../../../cluster-node/contract/log-page.ts';
+import type { ClusterPeriod, PeriodJournal } from '../../../contract/incidents.ts';
+import type { JournalEntry } from '../../../contract/journal.ts';
+import { mergeEntries } from '../../monitoring/journal/merge.ts';
+import { type JournalParts, type LogSource, readSource, sourcesOf } from '../../monitoring/journal/source.ts';
+
+/** Most periods have few lines, so the first page is short. */
+const FIRST_LINES = 200;
+const LINES_A_SOURCE = 10_000;
+
+export async function periodJournal(parts: JournalParts, period: ClusterPeriod): Promise<PeriodJournal> {
+  const { clusterId } = period;
+  const members = parts.store.listMembers(clusterId);
+  const hostIds = [...new Set(members.map(({ hostId }) => hostId))];
+  const sources = [
+    ...sourcesOf(parts, { kind: 'cluster', clusterId }),
+    ...hostIds.flatMap((hostId) => sourcesOf(parts, { kind: 'host', hostId })),
+  ];
+  const read = await Promise.all(
+    sources.map(async (source) => {
+      const { name } = members.find(({ nodeId }) => nodeId === source.sourceId) ?? parts.hosts.get(source.sourceId);
+      const { entries, lack } = await linesOf(source, period, parts.clock);
+      return { entries, missing: lack === null ? [] : [`Log of ${name}: ${lack}`] };
+    }),
+  );
+  return { entries: mergeEntries(read.map(({ entries }) => entries)), missing: read.flatMap(({ missing }) => missing) };
+}
+
+async function linesOf(source: LogSource, { fromUnixMs, toUnixMs }: ClusterPeriod, clock: () => number) {
+  const entries: JournalEntry[] = [];
+  while (entries.length < LINES_A_SOURCE) {
+    const last = entries.at(-1);
+    const from = { atUnixMs: fromUnixMs, positions: last ? { [source.sourceId]: last.position } : {} };
+    const lines = last ? Math.min(MAX_PAGE_LINES, LINES_A_SOURCE - entries.length) : FIRST_LINES;
+    const page = await readSource(source, { from, take: 'after', lines }, clock);
+    const within = page.entries.filter(({ atUnixMs }) => atUnixMs <= toUnixMs);
+    entries.push(...within);
+    if (within.length === 0 || within.length < page.entries.length)
+      return { entries, lack: page.source.problem ?? page.source.note };
+  }
+  return {
+    entries,
+    lack: `only its first ${LINES_A_SOURCE} lines were read. Select a shorter period to see the rest.`,
+  };
+}

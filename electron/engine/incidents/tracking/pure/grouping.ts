@@ -1,0 +1,116 @@
+/**
+ * Gathers symptoms into incidents. The worst one names the incident, and takes in those that came and went with it. One
+ * that began long before it, or lasts long after it, is an incident of its own.
+ */
+import { isOutage } from '../../../../../cluster-node/contract/conditions.ts';
+import { conditionNames } from '../../../../../cluster-node/judgement/judge.ts';
+import { type Incident, MOST_SYMPTOMS } from '../../../../contract/incidents.ts';
+import type { KeptSymptom } from './kept-symptom.ts';
+
+/** The worst comes first. */
+export type Group = readonly [KeptSymptom, ...KeptSymptom[]];
+
+/** Symptoms of one cause are noticed up to this long after each other. */
+const APART_MS = 5000;
+const LONGEST_LEAD_MS = 60_000;
+const LONGEST_TAIL_MS = 15_000;
+const MOST_REPEATS = 20;
+
+const rankOf = ({ condition }: KeptSymptom) => (condition ? conditionNames.indexOf(condition) : conditionNames.length);
+const endOf = ({ endedAtUnixMs }: KeptSymptom) => endedAtUnixMs ?? Number.POSITIVE_INFINITY;
+/** What an earlier release has kept stays as it was. Troubles of certificates and backups last whatever else happens. */
+const standsAlone = ({ condition, kind }: KeptSymptom) =>
+  condition === undefined || kind === 'certificates' || kind === 'backup';
+
+/** The worst groups come first. */
+export function groupsOf(symptoms: readonly KeptSymptom[]): Group[] {
+  const free = new Set(symptoms.toSorted((a, b) => rankOf(a) - rankOf(b) || a.beganAtUnixMs - b.beganAtUnixMs));
+  const groups: Group[] = [];
+  for (const worst of free) {
+    free.delete(worst);
+    const group: [KeptSymptom, ...KeptSymptom[]] = [worst];
+    // An outage takes in what is near any of its parts.
+    const core = [worst];
+    let [fromUnixMs, toUnixMs] = [worst.beganAtUnixMs, endOf(worst)];
+    for (const other of standsAlone(worst) ? [] : free) {
+      if (other.beganAtUnixMs > toUnixMs + APART_MS || fromUnixMs > endOf(other) + APART_MS) continue;
+      if (standsAlone(other) || !isAtSamePlace(other, group) || !isNear(other, core)) continue;
+      group.push(other);
+      free.delete(other);
+      if (!isOutage(worst) || !isOutage(other)) continue;
+      core.push(other);
+      [fromUnixMs, toUnixMs] = [Math.min(fromUnixMs, other.beganAtUnixMs), Math.max(toUnixMs, endOf(other))];
+    }
+    groups.push(withFewRepeats(group));
+  }
+  return groups;
+}
+
+/** Keeps the first and the last times of a symptom that comes and goes. The first outage takes over those left out. */
+function withFewRepeats(group: Group): Group {
+  if (group.length <= MOST_REPEATS) return group;
+  const leftOut = new Set<KeptSymptom>();
+  const longer = new Map<KeptSymptom, KeptSymptom>();
+  for (const [first, ...rest] of Map.groupBy(group, ({ key, condition }) => `${key} ${condition}`).values()) {
+    const middle = rest.slice(0, 1 - MOST_REPEATS).filter(({ endedAtUnixMs }) => endedAtUnixMs !== null);
+    for (const one of middle) leftOut.add(one);
+    const last = middle.at(-1);
+    if (first === undefined || last === undefined || !isOutage(first) || endOf(first) >= endOf(last)) continue;
+    const { seenAtUnixMs, endedAtUnixMs, isEndKnown } = last;
+    longer.set(first, { ...first, seenAtUnixMs, endedAtUnixMs, isEndKnown });
+  }
+  const [worst, ...others] = group;
+  const kept = (one: KeptSymptom) => longer.get(one) ?? one;
+  return [kept(worst), ...others.filter((one) => !leftOut.has(one)).map(kept)];
+}
+
+/** A host's symptom names no cluster, so it goes with the symptoms of that host's nodes. */
+function isAtSamePlace({ clusterId, hostId }: KeptSymptom, group: Group): boolean {
+  return clusterId === null ? group.some((one) => one.hostId === hostId) : group[0].clusterId === clusterId;
+}
+
+function isNear(other: KeptSymptom, core: readonly KeptSymptom[]): boolean {
+  return core.some((one) => {
+    if (other.beganAtUnixMs > endOf(one) + APART_MS || one.beganAtUnixMs > endOf(other) + APART_MS) return false;
+    if (isOutage(other))
+      return other.beganAtUnixMs <= endOf(one) + APART_MS / 2 && one.beganAtUnixMs <= endOf(other) + APART_MS / 2;
+    const leadMs = one.beganAtUnixMs - other.beganAtUnixMs;
+    // While a node is down for days, another trouble is news.
+    const isLate = !isOutage(one) && -leadMs > LONGEST_LEAD_MS;
+    return leadMs <= LONGEST_LEAD_MS && !isLate && other.seenAtUnixMs <= endOf(one) + LONGEST_TAIL_MS;
+  });
+}
+
+/** An outage has the times in which no client could write. Another incident has those of all its symptoms. */
+export function incidentOf(group: Group): Incident {
+  const [worst] = group;
+  const timed = isOutage(worst) ? group.filter(isOutage) : group;
+  const shown =
+    timed.find(({ endedAtUnixMs }) => endedAtUnixMs === null) ?? (isOutage(worst) ? longestOf(timed) : worst);
+  const last = timed.reduce((latest, one) => (endOf(one) > endOf(latest) ? one : latest));
+  const others = group.filter((one) => one !== shown).slice(0, MOST_SYMPTOMS);
+  return {
+    incidentId: worst.partOf ?? worst.incidentId,
+    ...symptomOf(shown),
+    beganAtUnixMs: Math.min(...timed.map(({ beganAtUnixMs }) => beganAtUnixMs)),
+    seenAtUnixMs: Math.max(...timed.map(({ seenAtUnixMs }) => seenAtUnixMs)),
+    endedAtUnixMs: last.endedAtUnixMs,
+    isEndKnown: last.isEndKnown,
+    ...(others.length > 0 && { symptoms: others.map(symptomOf).sort((a, b) => a.beganAtUnixMs - b.beganAtUnixMs) }),
+    foundIn: worst.foundIn,
+    isRead: worst.isRead,
+    told: worst.told,
+  };
+}
+
+/** An outage is remembered for what caused most of it, not for the restart that ended it. */
+function longestOf(symptoms: readonly KeptSymptom[]): KeptSymptom {
+  const lengthOf = (one: KeptSymptom) => one.seenAtUnixMs - one.beganAtUnixMs;
+  return symptoms.reduce((longest, one) => (lengthOf(one) > lengthOf(longest) ? one : longest));
+}
+
+function symptomOf(kept: KeptSymptom) {
+  const { key, kind, level, clusterId, hostId, beganAtUnixMs, seenAtUnixMs, endedAtUnixMs, isEndKnown } = kept;
+  const { title, text } = endedAtUnixMs === null ? kept : (kept.past ?? kept);
+  return { key, kind, level, clusterId, hostId, title, text, beganAtUnixMs, seenAtUnixMs, endedAtUnixMs, isEndKnown };
+}

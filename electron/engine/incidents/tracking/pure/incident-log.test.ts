@@ -1,0 +1,148 @@
+import { describe, expect, it } from 'vitest';
+import type { ConditionName } from '../../../../../cluster-node/judgement/judge.ts';
+import { type Subject, troubleOf } from '../../../../../cluster-node/judgement/trouble.ts';
+import { IncidentLog } from './incident-log.ts';
+import { keptSymptomSchema } from './kept-symptom.ts';
+
+const cluster = { clusterId: 'c-aaaaaaaa', name: 'orders' };
+const orders = { ...cluster, id: cluster.clusterId, hostId: null };
+const [first, second] = [1, 2].map((number) => ({
+  ...cluster,
+  id: `n-${number}`,
+  name: `node-${number} of orders`,
+  hostId: `h-0000000${number}`,
+})) as [Subject, Subject];
+
+type Spell = readonly [ConditionName, Subject, fromSecond: number, toSecond: number];
+
+function watch(log: IncidentLog, spells: readonly Spell[], [from, to]: readonly [number, number]): IncidentLog {
+  for (let at = from; at <= to; at += 1) {
+    const troubles = spells
+      .filter((spell) => spell[2] <= at && at <= spell[3])
+      .map(([condition, subject]) => troubleOf(condition, subject, { text: ['is', 'was'] }));
+    log.change((symptoms) =>
+      symptoms.take({ atUnixMs: at * 1000, troubles, isUnknown: () => false, isPlanned: () => false }, 5000),
+    );
+  }
+  return log;
+}
+
+const told = ({ incidents }: IncidentLog) =>
+  incidents.map(({ incidentId, title, beganAtUnixMs, endedAtUnixMs, symptoms = [] }) =>
+    [`${incidentId} ${title} ${beganAtUnixMs / 1000}-${endedAtUnixMs === null ? '' : endedAtUnixMs / 1000}`]
+      .concat(symptoms.map((one) => one.title))
+      .join('; '),
+  );
+const after = (...spells: Spell[]) => told(watch(new IncidentLog(), spells, [0, 400]));
+
+describe('an incident', () => {
+  const outage: Spell[] = [
+    ['nodeDown', first, 10, 52],
+    ['noMargin', orders, 11, 29],
+    ['nodeFrozen', second, 30, 48],
+    ['noQuorum', orders, 31, 48],
+    ['noLeader', orders, 49, 50],
+  ];
+
+  it('is one outage with its symptoms, has the times of the outage, and is told in the past tense afterwards', () => {
+    const log = watch(new IncidentLog(), outage, [0, 20]);
+    expect(told(log)).toEqual(['1 node-1 of orders is down 10-; orders tolerates no further failure']);
+    expect(told(watch(log, outage, [21, 40]))).toEqual([
+      '1 orders has no quorum 31-; node-1 of orders is down; orders tolerated no further failure; node-2 of orders is frozen',
+    ]);
+    expect(told(watch(log, outage, [41, 70]))).toEqual([
+      '1 orders had no quorum 31-50; node-1 of orders was down; orders tolerated no further failure; node-2 of orders was frozen',
+    ]);
+    expect(log.incidents[0]?.text).toBe('was');
+    expect(new IncidentLog(log.symptoms.map((one) => keptSymptomSchema.parse(one))).incidents).toEqual(log.incidents);
+  });
+
+  it('is news again when it becomes an outage, but not for each symptom', () => {
+    const log = watch(new IncidentLog(), outage, [0, 15]);
+    log.mark(log.incidents, () => ({ isRead: true }));
+    expect([20, 40].map((to) => watch(log, outage, [to === 20 ? 16 : 21, to]).incidents[0]?.isRead)).toEqual([
+      true,
+      false,
+    ]);
+  });
+
+  it('is news again when certificates that were about to expire have expired', () => {
+    const spells: Spell[] = [
+      ['certificatesExpiring', orders, 0, 20],
+      ['certificatesExpired', orders, 21, 60],
+    ];
+    const log = new IncidentLog();
+    const marksAfter = (seconds: readonly [number, number]) => {
+      log.mark(log.incidents, () => ({ isRead: true, told: 'beginning' }));
+      return watch(log, spells, seconds).incidents.map((one) => `${one.incidentId} ${one.isRead} ${one.told}`);
+    };
+    watch(log, spells, [0, 8]);
+    expect(marksAfter([9, 20])).toEqual(['1 true beginning']);
+    expect(marksAfter([21, 22])).toEqual(['1 false nothing']);
+    expect(marksAfter([23, 60])).toEqual(['1 true beginning']);
+  });
+
+  it('keeps its times, but only so many repeats of a symptom', () => {
+    const repeated = (condition: ConditionName, subject: Subject, from: number) =>
+      Array.from({ length: 50 }, (_, at): Spell => [condition, subject, from + 20 * at, from + 20 * at + 9]);
+    const spells: Spell[] = [['noQuorum', orders, 0, 1000], ...repeated('alarm', first, 0)];
+    const log = watch(new IncidentLog(), spells, [0, 1010]);
+    expect(told(log)).toEqual([`1 orders had no quorum 0-1000${'; node-1 of orders raised an alarm'.repeat(20)}`]);
+    expect(log.symptoms).toHaveLength(21);
+    const outages = repeated('noQuorum', orders, 0).map(
+      ([condition, , from], at): Spell => [condition, { ...orders, id: String(at % 2) }, from, from + 19],
+    );
+    const chain = watch(new IncidentLog(), outages, [0, 1010]);
+    expect(chain.incidents).toMatchObject([{ incidentId: 1, beganAtUnixMs: 0, endedAtUnixMs: 999_000 }]);
+    expect(new IncidentLog(chain.symptoms).incidents).toEqual(chain.incidents);
+    expect(chain.symptoms).toHaveLength(40);
+  });
+
+  it('leaves out a trouble that began long before it, or lasts long after it', () => {
+    expect(after(['nodeDown', first, 10, 220], ['noQuorum', orders, 200, 220])).toEqual([
+      '2 orders had no quorum 200-220',
+      '1 node-1 of orders was down 10-220',
+    ]);
+    expect(after(['nodeDown', first, 10, 300], ['noQuorum', orders, 11, 30])).toEqual([
+      '1 orders had no quorum 11-30',
+      '2 node-1 of orders was down 10-300',
+    ]);
+    expect(after(['nodeDown', first, 10, 300], ['slowCommits', orders, 200, 220])).toHaveLength(2);
+  });
+
+  it('joins outages that follow each other at once, but not those with service between them', () => {
+    expect(after(['noQuorum', orders, 10, 20], ['clientsNotServed', orders, 21, 90])).toEqual([
+      '1 orders served no clients 10-90; orders had no quorum',
+    ]);
+    expect(after(['noQuorum', orders, 10, 20], ['clientsNotServed', orders, 25, 90])).toHaveLength(2);
+  });
+
+  it('takes in the troubles of its hosts, but not those of other hosts and clusters, nor certificates', () => {
+    const host = ({ hostId }: Subject) => ({ id: `${hostId}/disk`, name: 'db', clusterId: null, hostId });
+    const beside = (condition: ConditionName, subject: Subject) =>
+      after(['nodeDown', first, 10, 30], [condition, subject, 10, 30]).length;
+    expect(beside('hostBad', host(first))).toBe(1);
+    expect(beside('hostBad', host(second))).toBe(2);
+    expect(beside('noMargin', { ...orders, id: 'other', clusterId: 'c-bbbbbbbb' })).toBe(2);
+    expect(beside('certificatesExpiring', orders)).toBe(2);
+  });
+
+  it('of an earlier release keeps its number and its words', () => {
+    const kept = watch(new IncidentLog(), outage, [0, 70]).symptoms.map(
+      ({ condition: _condition, past: _past, partOf: _partOf, ...one }) => one,
+    );
+    const log = new IncidentLog(kept);
+    expect(log.incidents).toEqual(kept);
+    expect(told(watch(log, [['noMargin', orders, 100, 200]], [100, 110]))[0]).toBe(
+      '5 orders tolerates no further failure 100-',
+    );
+  });
+});
+
+it('makes one incident of spells that are too short alone, from the first to the last', () => {
+  const spells = Array.from({ length: 12 }, (_, at): Spell => ['noQuorum', orders, 20 * at + 10, 20 * at + 12]);
+  expect(watch(new IncidentLog(), spells, [0, 80]).incidents).toEqual([]);
+  expect(watch(new IncidentLog(), spells, [0, 400]).incidents).toMatchObject([
+    { title: 'orders had no quorum again and again', beganAtUnixMs: 9000, endedAtUnixMs: 232_000 },
+  ]);
+});

@@ -1,0 +1,75 @@
+/** The incidents that a log of symptoms makes. An incident keeps its number when symptoms join or leave it. */
+import type { Incident } from '../../../../contract/incidents.ts';
+import { type Group, groupsOf, incidentOf } from './grouping.ts';
+import { type KeptSymptom, numberOf } from './kept-symptom.ts';
+import { newestFirst, SymptomLog } from './symptom-log.ts';
+
+const KEPT = 500;
+
+export class IncidentLog {
+  /** Newest first. A change replaces the list. */
+  incidents: readonly Incident[] = [];
+  readonly #log: SymptomLog;
+  /** The worst symptom of each incident, by the incident's number. */
+  #worst = new Map<number, KeptSymptom>();
+  #lastNumber = 0;
+
+  constructor(symptoms: readonly KeptSymptom[] = []) {
+    this.#log = new SymptomLog(symptoms);
+    this.#regroup();
+  }
+
+  /** A change replaces the list and the changed symptom. */
+  get symptoms(): readonly KeptSymptom[] {
+    return this.#log.symptoms;
+  }
+
+  change(work: (log: SymptomLog) => void): void {
+    const before = this.symptoms;
+    work(this.#log);
+    if (this.symptoms !== before) this.#regroup();
+  }
+
+  /** The marks stay with the worst symptom, so an incident that becomes worse is news again. */
+  mark(
+    incidents: readonly Incident[],
+    marksOf: (incident: Incident) => Partial<Pick<Incident, 'isRead' | 'told'>>,
+  ): void {
+    this.change((log) => {
+      for (const incident of incidents) {
+        const worst = this.#worst.get(incident.incidentId);
+        if (worst !== undefined) log.put({ ...worst, ...marksOf(incident) });
+      }
+    });
+  }
+
+  #regroup(): void {
+    const groups = this.#numbered(groupsOf(this.symptoms))
+      .map((group) => ({ group, incident: incidentOf(group) }))
+      .sort((a, b) => newestFirst(a.incident, b.incident))
+      .filter(({ group }, at) => at < KEPT || group.some(({ endedAtUnixMs }) => endedAtUnixMs === null));
+    this.#log.symptoms = groups.flatMap(({ group }) => group).sort(newestFirst);
+    this.#worst = new Map(groups.map(({ group, incident }) => [incident.incidentId, group[0]]));
+    this.incidents = groups.map(({ incident }) => incident);
+  }
+
+  /** If a group splits, the worse part keeps the number. New numbers follow the order of time. */
+  #numbered(groups: readonly Group[]): Group[] {
+    const numbers = new Map<Group, number>();
+    const taken = new Set<number>();
+    for (const group of groups) {
+      const free = group.flatMap((one) => numberOf(one) ?? []).filter((number) => !taken.has(number));
+      if (free.length === 0) continue;
+      numbers.set(group, Math.min(...free));
+      taken.add(Math.min(...free));
+    }
+    this.#lastNumber = Math.max(this.#lastNumber, ...taken);
+    return groups
+      .toSorted((a, b) => newestFirst(b[0], a[0]))
+      .map((group) => {
+        const partOf = numbers.get(group) ?? ++this.#lastNumber;
+        const joined = (one: KeptSymptom) => (numberOf(one) === partOf ? one : { ...one, partOf });
+        return [joined(group[0]), ...group.slice(1).map(joined)];
+      });
+  }
+}

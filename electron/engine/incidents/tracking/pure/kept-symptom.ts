@@ -1,0 +1,19 @@
+/** A symptom as the fleet file holds it. Earlier releases kept each as an incident, without the optional fields. */
+import * as z from 'zod';
+import { conditionNames } from '../../../../../cluster-node/judgement/judge.ts';
+import { incidentSchema } from '../../../../contract/incidents.ts';
+
+/** `incidentId` numbers the symptoms here. */
+export const keptSymptomSchema = incidentSchema.omit({ symptoms: true }).extend({
+  /** The number of its incident. */
+  partOf: z.number().int().optional(),
+  /** The worst that it has been. `past` tells of that. */
+  condition: z.enum(conditionNames).optional().catch(undefined),
+  past: incidentSchema.pick({ title: true, text: true }).optional(),
+});
+export type KeptSymptom = z.infer<typeof keptSymptomSchema>;
+
+/** The number of its incident. null: it has none yet. */
+export function numberOf({ partOf, condition, incidentId }: KeptSymptom): number | null {
+  return partOf ?? (condition === undefined ? incidentId : null);
+}

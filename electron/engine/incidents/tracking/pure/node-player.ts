@@ -1,0 +1,83 @@
+/** Plays one node's recording: what is known of the node at each moment. */
+import type { Alarm } from '../../../../../cluster-node/contract/alarms.ts';
+import { FINDING_AGAIN_MS, type HostFinding } from '../../../../../cluster-node/contract/host-report.ts';
+import type { RecordedEvent, RecordedSample, RunEnd } from '../../../../../cluster-node/contract/recording.ts';
+import type { NodeRecording } from '../../../../contract/causes.ts';
+
+export const STEP_MS = 1000;
+
+/** A node at one moment. Without `sample` and `absence`, nothing is known of it. */
+export interface NodeMoment {
+  readonly node: NodeRecording;
+  readonly sample: RecordedSample | null;
+  /** Its decided slot has not changed since the sample before. */
+  readonly isStill: boolean;
+  /** Why it did not run. */
+  readonly absence: { readonly way: RunEnd['way'] | 'paused'; readonly text: string } | null;
+  readonly alarms: readonly Alarm[];
+}
+
+/** The returned function takes moments in ascending order. */
+export function playerOf(node: NodeRecording): (atUnixMs: number) => NodeMoment {
+  const ends = [...node.events, { atUnixMs: node.readAtUnixMs, lastRun: node.lastRun }].flatMap(
+    ({ atUnixMs, lastRun }) => (lastRun ? [{ ...lastRun, upToUnixMs: atUnixMs }] : []),
+  );
+  const alarmsAt = alarmPlayerOf(node.events);
+  let next = 0;
+  return (atUnixMs) => {
+    while ((node.samples[next]?.atUnixMs ?? atUnixMs) < atUnixMs) next += 1;
+    const sample = node.samples[next];
+    const without = { node, sample: null, isStill: false, alarms: [] };
+    if (sample === undefined || sample.atUnixMs - sample.spanMs - STEP_MS / 2 > atUnixMs) {
+      const end = ends.find(({ upToUnixMs, agoMs }) => atUnixMs <= upToUnixMs && atUnixMs >= upToUnixMs - agoMs);
+      return { ...without, absence: end ?? null };
+    }
+    if (sample.atUnixMs - (sample.longestPauseMs ?? 0) + STEP_MS < atUnixMs)
+      return { ...without, absence: { way: 'paused', text: 'stood still' } };
+    const isStill = node.samples[next - 1]?.decidedUpTo === sample.decidedUpTo;
+    return { node, sample, isStill, absence: null, alarms: withFigures(alarmsAt(atUnixMs), sample) };
+  };
+}
+
+/** What the node found on its host. Takes moments in ascending order. */
+export function findingPlayerOf({ events }: NodeRecording): (atUnixMs: number) => HostFinding[] {
+  const standing = new Map<string, HostFinding & { untilUnixMs: number }>();
+  let next = 0;
+  return (atUnixMs) => {
+    for (let event = events[next]; event !== undefined && event.atUnixMs <= atUnixMs; event = events[++next]) {
+      const { kind, finding } = event;
+      // A new run repeats what still stands, and says nothing of what was mended while the node was down.
+      if (kind === 'runBegan')
+        for (const one of standing.values())
+          one.untilUnixMs = Math.min(one.untilUnixMs, event.atUnixMs + FINDING_AGAIN_MS.bad);
+      if (finding === undefined) continue;
+      if (kind === 'hostMended') standing.delete(finding.subject);
+      else standing.set(finding.subject, { ...finding, untilUnixMs: Infinity });
+    }
+    return [...standing.values()].filter(({ untilUnixMs }) => atUnixMs < untilUnixMs);
+  };
+}
+
+function alarmPlayerOf(events: readonly RecordedEvent[]): (atUnixMs: number) => Alarm[] {
+  const active = new Map<string, Alarm>();
+  let next = 0;
+  return (atUnixMs) => {
+    for (let event = events[next]; event !== undefined && event.atUnixMs <= atUnixMs; event = events[++next]) {
+      const { kind, alarm, memberSlot, text } = event;
+      if (kind === 'runBegan') active.clear();
+      const key = `${alarm?.kind} ${memberSlot}`;
+      if (alarm?.isOver) active.delete(key);
+      else if (alarm) active.set(key, { kind: alarm.kind, text });
+    }
+    return [...active.values()];
+  };
+}
+
+/** An alarm may have been raised before the events that were read. The samples show two of them all the same. */
+function withFigures(alarms: Alarm[], { isDiskFull, isMemoryShort }: RecordedSample): Alarm[] {
+  const shown: Alarm[] = [
+    ...(isDiskFull === 1 ? [{ kind: 'diskFull', text: 'Its disk is full.' } as const] : []),
+    ...(isMemoryShort === 1 ? [{ kind: 'memoryShort', text: 'It is short of memory.' } as const] : []),
+  ];
+  return [...alarms, ...shown.filter(({ kind }) => !alarms.some((alarm) => alarm.kind === kind))];
+}

@@ -1,0 +1,59 @@
+/** What an operator has planned opens no incident, unless clients suffer. */
+import { conditions } from '../../../../../cluster-node/judgement/judge.ts';
+import type { Trouble } from '../../../../../cluster-node/judgement/trouble.ts';
+import type { Operation } from '../../../../contract/model.ts';
+import type { Period } from '../../../../contract/period.ts';
+
+/** Faults, drills and kills are meant to look like the real thing, so they are not among these. */
+const plannedKinds: ReadonlySet<string> = new Set<Operation['kind']>([
+  'clusterCreate',
+  'clusterRestart',
+  'clusterRestore',
+  'clusterRecover',
+  'certificatesRotate',
+  'membersChange',
+  'nodeStart',
+  'nodeStop',
+  'nodeRestart',
+  'failover',
+]);
+
+export function isPlannedKind(kind: string): boolean {
+  return plannedKinds.has(kind);
+}
+
+/** A node that an operator has stopped for longer than this may have been forgotten. */
+const MAINTENANCE_MS = 10 * 60_000;
+/** A cluster is idle if it had no client for this long before an operation began. */
+const IDLE_AFTER_MS = 60_000;
+
+/** A cluster at one moment. */
+export interface Circumstances {
+  readonly atUnixMs: number;
+  /** Its operations. `nodeId` null: on all nodes. */
+  readonly acts: readonly (Period & { readonly kind: string; readonly nodeId: string | null })[];
+  readonly nodes: readonly { readonly nodeId: string; readonly hostId: string; readonly isStopped: boolean }[];
+  /** When a client was last served. null: never, as far as known. */
+  readonly clientAtUnixMs: number | null;
+}
+
+/**
+ * Maintenance covers the troubles of its host, and the margin that is lost with that host alone. It never covers what
+ * clients suffer. `missing`: the hosts of the voters that do not work.
+ */
+export function isOfMaintenance(trouble: Trouble, hostId: string, missing: readonly string[]): boolean {
+  return trouble.hostId === hostId || (trouble.kind === 'noMargin' && missing.every((one) => one === hostId));
+}
+
+export function isPlanned(trouble: Trouble, { atUnixMs, acts, nodes, clientAtUnixMs }: Circumstances): boolean {
+  const { ifPlanned } = conditions[trouble.condition];
+  if (ifPlanned === undefined) return false;
+  return acts.some(({ kind, nodeId, fromUnixMs, toUnixMs }) => {
+    if (!plannedKinds.has(kind) || atUnixMs < fromUnixMs) return false;
+    const node = nodes.find((one) => one.nodeId === nodeId);
+    if (node !== undefined && trouble.hostId !== null && trouble.hostId !== node.hostId) return false;
+    if (ifPlanned === 'harmlessIfIdle')
+      return atUnixMs <= toUnixMs && (clientAtUnixMs ?? -Infinity) < fromUnixMs - IDLE_AFTER_MS;
+    return atUnixMs <= toUnixMs + (kind === 'nodeStop' && node?.isStopped ? MAINTENANCE_MS : 0);
+  });
+}

@@ -1,0 +1,104 @@
+/** Makes the judge's evidence from what the nodes have recorded at one moment. */
+import { stops } from '../../../../../cluster-node/contract/alarms.ts';
+import { DISK_HANGS_AFTER_MS, SLOW_SYNC_MS } from '../../../../../cluster-node/contract/conditions.ts';
+import type { RecordedSample } from '../../../../../cluster-node/contract/recording.ts';
+import { servingIn } from '../../../../../cluster-node/contract/serving.ts';
+import { earlierReport, STALLED_MS } from '../../../../../cluster-node/judgement/client-service.ts';
+import {
+  type Absence,
+  type Evidence,
+  type NodeEvidence,
+  type NodeReport,
+  silenceLimitMs,
+  waitsForCpu,
+} from '../../../../../cluster-node/judgement/evidence.ts';
+import type { ClusterView } from '../../../../contract/model.ts';
+import type { NodeMoment } from './node-player.ts';
+
+interface Setting {
+  readonly facts: { readonly electionTimeoutMs: number };
+  readonly cluster: Pick<ClusterView, 'nodes'>;
+}
+
+export function recordedEvidence(
+  moments: readonly NodeMoment[],
+  { facts, cluster }: Setting,
+): Pick<Evidence, 'voters' | 'nodes'> {
+  // A leader that was replaced may not know it yet.
+  const [leader] = moments.filter(leads).sort((a, b) => (b.sample?.leaderBallot ?? 0) - (a.sample?.leaderBallot ?? 0));
+  const told = leader?.sample?.peers ?? [];
+  const nodes = moments.map((moment): NodeEvidence => {
+    const {
+      node: { memberSlot, nodeId, name, hostId },
+      sample,
+      absence,
+      alarms,
+    } = moment;
+    // A node whose disk hangs or is full may have lost its record of that.
+    const hearsay = told.find((peer) => peer.memberSlot === memberSlot);
+    const pendingMs = sample?.longestSyncMs ?? (hearsay?.heartbeats ? (hearsay.syncMs ?? 0) : 0);
+    return {
+      memberSlot,
+      nodeId,
+      name,
+      hostId,
+      report: sample && reportOf(moment, sample, facts.electionTimeoutMs),
+      absence: sample ? null : absenceOf(absence),
+      absenceText: absence ? `${name} ${absence.text}.` : undefined,
+      isDiskHanging:
+        absence === null && pendingMs >= DISK_HANGS_AFTER_MS && !hearsay?.isDiskFull && !stops(alarms, 'votes'),
+      slowSyncMs: sample?.fsyncP50Ms && sample.fsyncP50Ms >= SLOW_SYNC_MS ? sample.fsyncP50Ms : undefined,
+      isHostBusy: sample !== null && waitsForCpu(sample),
+    };
+  });
+  // The leader knows who was a member then. Those that have left since have no record here.
+  const slots = (leader ? [leader.node, ...told] : nodes).map(({ memberSlot }) => memberSlot);
+  for (const memberSlot of slots)
+    if (!nodes.some((node) => node.memberSlot === memberSlot))
+      nodes.push({
+        memberSlot,
+        nodeId: '',
+        name: `member ${memberSlot}`,
+        hostId: '',
+        report: null,
+        absence: 'unrecorded',
+        isDiskHanging: false,
+      });
+  const isVoter = (slot: number) =>
+    !cluster.nodes.some((node) => node.memberSlot === slot && node.standing !== 'voter');
+  return { voters: slots.filter(isVoter), nodes };
+}
+
+function reachesQuorum(sample: RecordedSample): boolean {
+  return (sample.hasQuorum ?? 0) >= 0.5;
+}
+
+function leads({ node, sample }: NodeMoment): boolean {
+  return sample?.believedLeader === node.memberSlot && reachesQuorum(sample);
+}
+
+function reportOf(moment: NodeMoment, sample: RecordedSample, electionTimeoutMs: number): NodeReport {
+  const { node, alarms, isStill } = moment;
+  const patienceMs = Math.max(silenceLimitMs(electionTimeoutMs), sample.spanMs / 2);
+  const serving = servingIn(sample, node.memberSlot) ?? earlierReport(sample.isMemoryShort === 1, sample.writes);
+  // Nodes of earlier releases do not record a stall.
+  const isStalled = sample.stalledMs === null && leads(moment) && isStill && (sample.undecidedSlots ?? 0) > 0;
+  return {
+    believedLeader: sample.believedLeader === node.memberSlot && !leads(moment) ? 0 : (sample.believedLeader ?? 0),
+    // The nodes' samples end at different moments, so their ballots cannot be compared.
+    leaderBallot: 0,
+    reachesQuorum: reachesQuorum(sample),
+    hears: sample.peers
+      .filter(({ silentMs }) => (silentMs ?? Infinity) <= patienceMs)
+      .map(({ memberSlot }) => memberSlot),
+    doubts: sample.peers.filter(({ isDiskFull }) => isDiskFull === 1).map(({ memberSlot }) => memberSlot),
+    votes: !stops(alarms, 'votes'),
+    alarms,
+    serving: isStalled ? { ...serving, stalledMs: STALLED_MS } : serving,
+  };
+}
+
+function absenceOf(absence: NodeMoment['absence']): Absence {
+  if (absence === null) return 'unrecorded';
+  return absence.way === 'paused' ? 'frozen' : absence.way === 'stopped' ? 'stopped' : 'exited';
+}

@@ -1,0 +1,149 @@
+import { describe, expect, it } from 'vitest';
+import { pathStates } from '../../../../../cluster-node/contract/probes.ts';
+import { type RecordedSample, recordedSampleSchema } from '../../../../../cluster-node/contract/recording.ts';
+import { ClusterTrend } from '../../../../../cluster-node/judgement/cluster-trend.ts';
+import type { Facts, NodeRecording } from '../../../../contract/causes.ts';
+import { thresholdsSchema } from '../../../../contract/incidents.ts';
+import type { NodeView } from '../../../../contract/model.ts';
+import { replay } from './replay.ts';
+
+const thresholds = thresholdsSchema.parse({});
+const cluster = { clusterId: 'c-1', name: 'orders', createdAtUnixMs: 0, nodes: [] };
+const seconds = (from: number, upTo: number, step = 1) =>
+  Array.from({ length: (upTo - from) / step + 1 }, (_, at) => from + at * step);
+
+describe('recordings', () => {
+  type Change = (second: number) => Partial<Record<keyof RecordedSample, unknown>> | null;
+  const recording = (memberSlot: number, change: Change = () => ({}), step = 1): NodeRecording => ({
+    nodeId: `n-${memberSlot}`,
+    name: `node-${memberSlot}`,
+    memberSlot,
+    hostId: `h-${memberSlot}`,
+    hostName: '',
+    events: [],
+    readAtUnixMs: 100_000,
+    lastRun: null,
+    problem: null,
+    samples: seconds(10, 100, step)
+      .filter(change)
+      .map((second) =>
+        recordedSampleSchema.parse({
+          atUnixMs: second * 1000,
+          spanMs: step * 1000,
+          believedLeader: 1,
+          hasQuorum: 1,
+          decidedUpTo: second,
+          undecidedSlots: 1,
+          commitP50Ms: 2,
+          commitP99Ms: 4,
+          peers: [1, 2, 3].filter((peer) => peer !== memberSlot).map((peer) => ({ memberSlot: peer, silentMs: 50 })),
+          ...change(second),
+        }),
+      ),
+  });
+  const found = (...nodes: NodeRecording[]) => foundBeside([], nodes);
+  const foundBeside = (acts: Facts['acts'], nodes: NodeRecording[]) => {
+    const facts = { nodes, acts, fromUnixMs: 1000, toUnixMs: 100_000, electionTimeoutMs: 300 };
+    const symptoms = replay({ facts, cluster, trend: new ClusterTrend(4), thresholds });
+    return symptoms.map(
+      ({ title, beganAtUnixMs, seenAtUnixMs }) => `${title} ${beganAtUnixMs / 1000}-${seenAtUnixMs / 1000}`,
+    );
+  };
+  const meanwhile =
+    (changes: ReturnType<Change>): Change =>
+    (second) =>
+      second > 40 && second <= 60 ? changes : {};
+
+  it('show a lost margin, a lost quorum and slow commits', () => {
+    const others = [recording(2), recording(3)];
+    const peers = [
+      { memberSlot: 2, silentMs: 50 },
+      { memberSlot: 3, silentMs: 4000 },
+    ];
+    expect(found(recording(1), ...others)).toEqual([]);
+    expect(found(recording(1, meanwhile({ peers })), ...others)).toEqual([
+      'orders tolerates no further failure 41-60',
+      'node-3 of orders is cut off from the leader 41-60',
+    ]);
+    expect(found(recording(1, meanwhile({ commitP99Ms: 200 })), ...others)).toEqual(['orders commits slowly 41-60']);
+    const apart = [1, 2, 3].map((slot) => recording(slot, meanwhile({ believedLeader: 0, hasQuorum: 0 })));
+    expect(found(...apart)).toEqual(['orders has no quorum 41-60']);
+  });
+
+  it('show nothing of a node in maintenance', () => {
+    const beside = (inMaintenance: number) =>
+      found(recording(1, meanwhile({ inMaintenance })), recording(2), recording(3, meanwhile({ believedLeader: 0 })));
+    expect(beside(3)).toEqual([]);
+    expect(beside(2)).toHaveLength(2);
+  });
+
+  it('show what a node has found on its host, until it is mended or a new run does not repeat it', () => {
+    const finding = { part: 'array', level: 'bad', subject: 'array md0', text: '', nextStep: '' } as const;
+    const began = { atUnixMs: 20_000, kind: 'hostFinding', text: '', finding };
+    const endedBy = (last: NodeRecording['events'][number]) =>
+      found(recording(1), recording(2), { ...recording(3), hostName: 'db3', events: [began, last] });
+    expect(endedBy({ ...began, atUnixMs: 50_000, kind: 'hostMended' })).toEqual(['db3 has a problem: array md0 20-49']);
+    expect(endedBy({ atUnixMs: 30_000, kind: 'runBegan', text: '' })).toEqual(['db3 has a problem: array md0 20-89']);
+  });
+
+  it('show a node that hears nobody, and a disk that hangs, although the leader hears both', () => {
+    const third = (changes: ReturnType<Change>) =>
+      found(recording(1), recording(2), recording(3, meanwhile(changes))).sort();
+    expect(third({ believedLeader: 0, hasQuorum: 0 })).toEqual([
+      'node-3 of orders is cut off from the leader 41-60',
+      'orders tolerates no further failure 41-60',
+    ]);
+    expect(third({ longestSyncMs: 9000 })).toEqual([
+      'node-3 of orders has a disk that hangs 36-60',
+      'orders tolerates no further failure 41-60',
+    ]);
+  });
+
+  it('show client ports that stop answering, and alarms by their events', () => {
+    const peers = [1, 2, 3].map((memberSlot) => ({ memberSlot, silentMs: 50, probe: pathStates.indexOf('dropped') }));
+    const shut = [1, 2, 3].map((slot) =>
+      recording(
+        slot,
+        meanwhile({ stalledMs: 0, servedMsAgo: 9000, peers: peers.filter(({ memberSlot }) => memberSlot !== slot) }),
+      ),
+    );
+    expect(found(...shut)).toEqual(['orders serves no clients 38-60']);
+    const events = [false, true].map((isOver) => ({
+      atUnixMs: isOver ? 61_000 : 41_000,
+      kind: 'alarm',
+      text: '',
+      alarm: { kind: 'activated', isOver } as const,
+    }));
+    expect(found({ ...recording(1), events })).toContain('node-1 of orders has an alarm that a client activated 41-60');
+  });
+
+  it('show that all voters refuse puts, whatever a learner does', () => {
+    const nodes = [...[1, 2, 3].map((slot) => recording(slot, meanwhile({ isMemoryShort: 1 }))), recording(4)];
+    const facts = { nodes, acts: [], fromUnixMs: 1000, toUnixMs: 100_000, electionTimeoutMs: 300 };
+    const growing = { ...cluster, nodes: [{ memberSlot: 4, standing: 'learner' } as NodeView] };
+    const symptoms = replay({ facts, cluster: growing, trend: new ClusterTrend(4), thresholds });
+    expect(symptoms.map(({ title }) => title)).toContain('orders refuses puts');
+  });
+
+  it('show nothing of a planned restart', () => {
+    const nodes = [recording(1), recording(2), recording(3, meanwhile({ believedLeader: 0 }))];
+    const act = { kind: 'clusterRestart', title: '', nodeId: null, who: '', why: null };
+    expect(foundBeside([{ ...act, fromUnixMs: 40_000, toUnixMs: 60_000 }], nodes)).toEqual([]);
+  });
+
+  it('tell a node that was killed from a record that is missing', () => {
+    const torn = recording(1, meanwhile(null));
+    expect(found(torn)).toEqual([]);
+    expect(found(torn, recording(2), recording(3))).toEqual([]);
+    const lastRun = { way: 'killed', text: 'was killed', agoMs: 20_000 } as const;
+    const killed = { ...torn, events: [{ atUnixMs: 60_000, kind: 'runBegan', text: '', lastRun }] };
+    expect(found(killed)).toEqual(['node-1 of orders is down 41-59', 'orders has no quorum 41-59']);
+  });
+
+  it('of ten seconds a sample make no incident of a spike', () => {
+    expect(found(recording(1, meanwhile({ commitP99Ms: 200 }), 10))).toEqual([]);
+    expect(found(recording(1, meanwhile({ commitP99Ms: 200, commitP50Ms: 90 }), 10))).toEqual([
+      'orders commits slowly 41-60',
+    ]);
+  });
+});

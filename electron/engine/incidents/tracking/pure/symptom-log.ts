@@ -1,0 +1,182 @@
+/** Turns troubles into symptoms with a beginning and an end. Troubles that last only a moment are ignored. */
+import { conditionNames } from '../../../../../cluster-node/judgement/judge.ts';
+import { type Recurrence, Recurrences } from '../../../../../cluster-node/judgement/recurrence.ts';
+import type { Trouble } from '../../../../../cluster-node/judgement/trouble.ts';
+import type { Symptom } from '../../../../contract/incidents.ts';
+import { type KeptSymptom, numberOf } from './kept-symptom.ts';
+
+/** What is wrong at one moment. */
+export interface Look {
+  readonly atUnixMs: number;
+  readonly troubles: readonly Trouble[];
+  /** Whether the state of this trouble is currently unknown. Its symptom then stays open. */
+  readonly isUnknown: (symptom: Pick<Symptom, 'kind' | 'clusterId' | 'hostId'>) => boolean;
+  /** Whether an operator's plan accounts for this trouble. It then opens no symptom, but keeps one open. */
+  readonly isPlanned: (trouble: Trouble) => boolean;
+  /** Whether a fault is active. The short faults of a drill do not add up. */
+  readonly isInjected?: (trouble: Trouble) => boolean;
+  /** Whether only samples are late. That is no trouble of the cluster, so it does not add up either. */
+  readonly isLate?: (trouble: Trouble) => boolean;
+}
+
+/** A trouble that was seen lately. */
+interface Tracked {
+  readonly sinceUnixMs: number;
+  seenAtUnixMs: number;
+  /** Time of the first check that no longer found it. null: there was none since it was last seen. */
+  goneAtUnixMs: number | null;
+  /** Number of checks that found it, minus those that did not. */
+  lead: number;
+}
+
+/** An open symptom's `seenAtUnixMs` is renewed this often. */
+const RENEW_MS = 10_000;
+/** If two checks are further apart than this, the time between them counts as unobserved. */
+const GAP_MS = 15_000;
+/** An alert waits this many times as long as an incident. Spells add up for both at the same moment. */
+const ALERT_FACTOR = 2;
+const UNTOLD = { isRead: false, told: 'nothing' } as const;
+
+export class SymptomLog {
+  /** Newest first. A change replaces the list and the changed symptom. */
+  symptoms: readonly KeptSymptom[];
+  /** The troubles that keep coming back, also between their spells. */
+  recurring: readonly Trouble[] = [];
+  readonly #tracked = new Map<string, Tracked>();
+  readonly #recurrences = new Recurrences<Trouble>();
+  #lastId: number;
+
+  constructor(symptoms: readonly KeptSymptom[] = []) {
+    this.symptoms = symptoms.toSorted(newestFirst);
+    this.#lastId = Math.max(0, ...symptoms.map(({ incidentId }) => incidentId));
+    for (const { key, beganAtUnixMs, seenAtUnixMs, endedAtUnixMs } of symptoms)
+      if (endedAtUnixMs === null)
+        this.#tracked.set(key, { sinceUnixMs: beganAtUnixMs, seenAtUnixMs, goneAtUnixMs: null, lead: 0 });
+  }
+
+  take({ atUnixMs, isUnknown, isPlanned, isInjected, ...look }: Look, lastsMs: number): void {
+    const troubles = look.troubles.filter((trouble) => this.#open(trouble.key) !== undefined || !isPlanned(trouble));
+    const real = troubles.filter((trouble) => !isInjected?.(trouble) && !look.isLate?.(trouble));
+    const recurrences = this.#recurrences.take(real, atUnixMs, ALERT_FACTOR * lastsMs);
+    this.recurring = recurrences.map(({ trouble }) => trouble);
+    for (const trouble of troubles) {
+      const recurrence = recurrences.find((one) => one.trouble.key === trouble.key);
+      if (recurrence === undefined) this.#see(trouble, atUnixMs, lastsMs);
+      else this.#seeRecurring(recurrence, atUnixMs);
+    }
+    for (const [key, tracked] of this.#tracked) {
+      if (troubles.some((trouble) => trouble.key === key)) continue;
+      const open = this.#open(key);
+      if (open !== undefined && isUnknown(open)) continue;
+      tracked.goneAtUnixMs ??= atUnixMs;
+      tracked.lead -= 1;
+      const { seenAtUnixMs, goneAtUnixMs, lead } = tracked;
+      if (this.recurring.some((trouble) => trouble.key === key)) continue;
+      // Spikes that are present less than half of the time do not add up to a symptom.
+      if (atUnixMs - seenAtUnixMs < lastsMs && (open !== undefined || lead >= 0)) continue;
+      this.#tracked.delete(key);
+      const isEndKnown = goneAtUnixMs - seenAtUnixMs <= GAP_MS;
+      if (open !== undefined) this.put({ ...open, seenAtUnixMs, endedAtUnixMs: seenAtUnixMs, isEndKnown });
+    }
+  }
+
+  /** It opens a symptom at once, from its first spell that no other symptom has. */
+  #seeRecurring({ trouble, beganMsAgo }: Recurrence<Trouble>, atUnixMs: number): void {
+    if (this.#open(trouble.key) === undefined) this.#tracked.delete(trouble.key);
+    this.#see({ ...trouble, hasLastedMs: beganMsAgo }, atUnixMs, 0);
+  }
+
+  #see({ hasLastedMs = 0, ...trouble }: Trouble, atUnixMs: number, lastsMs: number): void {
+    const open = this.#open(trouble.key);
+    const known = this.#tracked.get(trouble.key);
+    const goesOn = known !== undefined && atUnixMs - known.seenAtUnixMs <= Math.max(GAP_MS, lastsMs);
+    const { sinceUnixMs, lead } = goesOn
+      ? known
+      : { sinceUnixMs: this.#beginning(trouble, atUnixMs - hasLastedMs), lead: 0 };
+    this.#tracked.set(trouble.key, { sinceUnixMs, seenAtUnixMs: atUnixMs, goneAtUnixMs: null, lead: lead + 1 });
+    const seen = { ...trouble, seenAtUnixMs: atUnixMs };
+    if (open === undefined) {
+      if (atUnixMs - sinceUnixMs >= lastsMs)
+        this.#add({ ...seen, beganAtUnixMs: sinceUnixMs, endedAtUnixMs: null, isEndKnown: false, foundIn: 'live' });
+    } else if (open.title !== trouble.title || open.text !== trouble.text || atUnixMs - open.seenAtUnixMs >= RENEW_MS) {
+      // A warning that has come true is news again.
+      const marks = open.level === 'warn' && trouble.level === 'bad' ? UNTOLD : {};
+      this.put({ ...open, ...seen, ...worstOf(open, trouble), ...marks, partOf: numberOf(open) ?? undefined });
+    }
+  }
+
+  /** Never before the end of the last symptom of its kind. */
+  #beginning({ key }: Trouble, earliestUnixMs: number): number {
+    return Math.max(earliestUnixMs, this.symptoms.find((one) => one.key === key)?.endedAtUnixMs ?? earliestUnixMs);
+  }
+
+  /**
+   * Adds the symptoms that recordings show for a time that this log did not see, which ended at `blindUpToUnixMs`.
+   * One that touches a known symptom corrects its times. Adding the same ones again changes nothing.
+   */
+  merge(recorded: readonly KeptSymptom[], blindUpToUnixMs: number): void {
+    for (const found of recorded.toSorted(newestFirst).reverse()) {
+      const known = this.symptoms.findLast((one) => one.key === found.key && touch(one, found));
+      if (known !== undefined) this.#correct(known, found, blindUpToUnixMs);
+      else {
+        const { key, beganAtUnixMs: sinceUnixMs, seenAtUnixMs } = found;
+        const staysOpen = found.endedAtUnixMs === null && this.#open(key) === undefined;
+        this.#add({ ...found, foundIn: 'recordings', endedAtUnixMs: staysOpen ? null : seenAtUnixMs });
+        if (staysOpen) this.#tracked.set(key, { sinceUnixMs, seenAtUnixMs, goneAtUnixMs: null, lead: 0 });
+      }
+    }
+  }
+
+  #correct(known: KeptSymptom, found: KeptSymptom, blindUpToUnixMs: number): void {
+    const beganAtUnixMs = Math.min(known.beganAtUnixMs, found.beganAtUnixMs);
+    const { seenAtUnixMs } = found;
+    const isEndKnown = found.isEndKnown || known.isEndKnown;
+    const ended = { ...known, beganAtUnixMs, seenAtUnixMs, endedAtUnixMs: seenAtUnixMs, isEndKnown };
+    if (known.seenAtUnixMs >= blindUpToUnixMs && found.isEndKnown && seenAtUnixMs < blindUpToUnixMs - GAP_MS) {
+      // The trouble existed before and after the unobserved period, but not throughout it.
+      this.put(ended);
+      this.#add({ ...known, beganAtUnixMs: blindUpToUnixMs, partOf: undefined });
+    } else if (seenAtUnixMs < known.seenAtUnixMs) this.put({ ...known, beganAtUnixMs });
+    else if (known.endedAtUnixMs !== null || found.endedAtUnixMs !== null) this.put(ended);
+    else {
+      this.put({ ...known, beganAtUnixMs, seenAtUnixMs });
+      const tracked = this.#tracked.get(known.key);
+      if (tracked) tracked.seenAtUnixMs = Math.max(tracked.seenAtUnixMs, seenAtUnixMs);
+    }
+  }
+
+  put(symptom: KeptSymptom): void {
+    this.symptoms = [symptom, ...this.symptoms.filter(({ incidentId }) => incidentId !== symptom.incidentId)].sort(
+      newestFirst,
+    );
+  }
+
+  #add(symptom: Omit<KeptSymptom, 'incidentId' | 'isRead' | 'told'>): void {
+    this.#lastId += 1;
+    this.put({ ...symptom, incidentId: this.#lastId, ...UNTOLD });
+  }
+
+  #open(key: string): KeptSymptom | undefined {
+    return this.symptoms.find((symptom) => symptom.key === key && symptom.endedAtUnixMs === null);
+  }
+}
+
+/** An outage that ends with an election is remembered for its lost quorum. */
+function worstOf({ condition, past }: KeptSymptom, now: Trouble): Pick<KeptSymptom, 'condition' | 'past'> {
+  const wasWorse = condition !== undefined && conditionNames.indexOf(condition) < conditionNames.indexOf(now.condition);
+  return wasWorse ? { condition, past } : { condition: now.condition, past: now.past };
+}
+
+type Dated = Pick<KeptSymptom, 'beganAtUnixMs' | 'incidentId'>;
+
+export function newestFirst(a: Dated, b: Dated): number {
+  return b.beganAtUnixMs - a.beganAtUnixMs || b.incidentId - a.incidentId;
+}
+
+/** The engine's and a recording's times for the same event may differ by this much. */
+const SKEW_MS = 2000;
+
+function touch(a: KeptSymptom, b: KeptSymptom): boolean {
+  const endOf = ({ endedAtUnixMs, seenAtUnixMs }: KeptSymptom) => (endedAtUnixMs ?? seenAtUnixMs + RENEW_MS) + SKEW_MS;
+  return a.beganAtUnixMs <= endOf(b) && b.beganAtUnixMs <= endOf(a);
+}

@@ -1,0 +1,136 @@
+/** Finds what is wrong with the fleet now. */
+
+import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import type { ClusterTrend, Pace } from '../../../../../cluster-node/judgement/cluster-trend.ts';
+import type { SlowCommits } from '../../../../../cluster-node/judgement/evidence.ts';
+import { hostTroubles } from '../../../../../cluster-node/judgement/host-troubles.ts';
+import { type Trouble, troublesOf } from '../../../../../cluster-node/judgement/trouble.ts';
+import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../../contract/certificates.ts';
+import type { FleetSnapshot } from '../../../../contract/fleet.ts';
+import type { HostHealthSummary } from '../../../../contract/host-health.ts';
+import type { Thresholds } from '../../../../contract/incidents.ts';
+import type { ClusterView, HostView, NodeView } from '../../../../contract/model.ts';
+import { type ToldReasons, tellOnce } from '../../../../contract/one-computer.ts';
+import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
+import { isSilentPeer } from '../../../monitoring/status/member-status.ts';
+import { holdingFaults, type ObservedCluster } from '../../../monitoring/status/observed-cluster.ts';
+import { verdictOf } from '../../../monitoring/status/verdict.ts';
+import { type Circumstances, isOfMaintenance, isPlanned } from './planned.ts';
+import type { Look } from './symptom-log.ts';
+
+type Fleet = Pick<FleetSnapshot, 'clusters' | 'hosts' | 'operations' | 'atUnixMs'>;
+
+interface Sources {
+  readonly observedOf: (cluster: ClusterView) => ObservedCluster;
+  /** The same one for a cluster at each moment. */
+  readonly trendOf: (cluster: ClusterView) => ClusterTrend;
+  readonly thresholds: Thresholds;
+}
+
+export function lookAt(fleet: Fleet, health: readonly HostHealthSummary[], sources: Sources): Look {
+  const { observedOf, trendOf, thresholds } = sources;
+  const { clusters, hosts, atUnixMs } = fleet;
+  const judged = judgedClusters(fleet);
+  const told = tellOnce(hosts, health);
+  const isUnknown: Look['isUnknown'] = ({ kind, clusterId, hostId }) => {
+    if (kind === 'host') {
+      // A host without nodes is not sampled any more, so its incident would never close.
+      const isWatched = clusters.some(({ nodes }) => nodes.some((node) => node.hostId === hostId));
+      return isWatched && health.some((one) => one.hostId === hostId && one.sampledAtUnixMs === null);
+    }
+    const cluster = clusters.find((one) => one.clusterId === clusterId);
+    if (cluster === undefined) return false;
+    if (!judged.includes(cluster)) return true;
+    if (kind === 'certificates') return cluster.certificatesExpireAtUnixMs === null;
+    if (kind === 'backup') return cluster.nodes.every(({ sample }) => sample === null);
+    if (hostId === null) return cluster.quorum.tolerates === null;
+    const node = cluster.nodes.find((one) => one.hostId === hostId);
+    return node?.condition === 'unknown' && !(kind === 'nodeDown' && node.isVouchedFor);
+  };
+  const troubles = [
+    ...judged.flatMap((cluster) =>
+      troublesOfCluster(observedOf(cluster), trendOf(cluster).take(paceOf(cluster, atUnixMs), thresholds)),
+    ),
+    ...hosts.flatMap((host) => troublesOfHost(host, told.get(host.hostId))),
+  ];
+  const isAccountedFor = (trouble: Trouble) => {
+    if (clusters.some((one) => isInMaintenance(trouble, one))) return true;
+    const cluster = judged.find(({ clusterId }) => clusterId === trouble.clusterId);
+    return cluster !== undefined && isPlanned(trouble, circumstancesOf(cluster, fleet, trendOf(cluster)));
+  };
+  const isInjected = ({ clusterId }: Trouble) =>
+    clusters.some((one) => one.clusterId === clusterId && holdingFaults(one.faults).length > 0);
+  const isLate = (trouble: Trouble) => clusters.some((one) => isOnlyLate(trouble, one));
+  return { atUnixMs, troubles, isUnknown, isPlanned: isAccountedFor, isInjected, isLate };
+}
+
+/** The console lacks a node's sample, and no peer that reports misses the node. */
+function isOnlyLate({ condition, clusterId, hostId }: Trouble, cluster: ClusterView): boolean {
+  if (clusterId !== cluster.clusterId || (condition !== 'nodeSilent' && condition !== 'nodeUnreported')) return false;
+  const slot = cluster.nodes.find((node) => node.hostId === hostId)?.memberSlot;
+  return !cluster.nodes.some(({ sample }) =>
+    sample?.peers.some((peer) => peer.memberSlot === slot && isSilentPeer(peer, cluster)),
+  );
+}
+
+/** Leaves out clusters that are being removed, and those to whose hosts the engine is still connecting. */
+export function judgedClusters({ clusters, hosts }: Pick<Fleet, 'clusters' | 'hosts'>): ClusterView[] {
+  const isAwaited = ({ observedAtUnixMs, hostId }: NodeView) => {
+    const host = hosts.find((one) => one.hostId === hostId);
+    return observedAtUnixMs === null && host?.reachability.failure === null && !host.sample && !host.lastKnown;
+  };
+  return clusters.filter(({ lifecycle, nodes }) => lifecycle !== 'destroying' && !nodes.some(isAwaited));
+}
+
+function isInMaintenance(trouble: Trouble, { clusterId, maintenance, nodes }: ClusterView): boolean {
+  if (maintenance === undefined || (trouble.clusterId ?? clusterId) !== clusterId) return false;
+  const works = ({ condition, sample, isVouchedFor }: NodeView) =>
+    isVouchedFor || (sample?.votes && (condition === 'leader' || condition === 'follower'));
+  const missing = nodes.filter((node) => node.standing === 'voter' && !works(node)).map(({ hostId }) => hostId);
+  return isOfMaintenance(trouble, maintenance.hostId, missing);
+}
+
+function circumstancesOf(cluster: ClusterView, { operations, atUnixMs }: Fleet, trend: ClusterTrend): Circumstances {
+  const acts = operations
+    .filter(({ clusterId }) => clusterId === cluster.clusterId)
+    .map(({ kind, nodeId, startedAtUnixMs, endedAtUnixMs }) => ({
+      kind,
+      nodeId,
+      fromUnixMs: startedAtUnixMs,
+      toUnixMs: endedAtUnixMs ?? atUnixMs,
+    }));
+  // The operation that creates a cluster may be a larger one, which does not name it.
+  if (cluster.lifecycle === 'provisioning')
+    acts.push({ kind: 'clusterCreate', nodeId: null, fromUnixMs: cluster.createdAtUnixMs, toUnixMs: atUnixMs });
+  const nodes = cluster.nodes.map(({ nodeId, hostId, condition }) => ({
+    nodeId,
+    hostId,
+    isStopped: condition === 'stopped',
+  }));
+  return { atUnixMs, acts, nodes, clientAtUnixMs: trend.clientAtUnixMs };
+}
+
+function paceOf({ commitP99Ms, leader, nodes }: ClusterView, atUnixMs: number): Pace {
+  const leading = nodes.find(({ nodeId }) => nodeId === leader?.nodeId)?.sample;
+  // Nodes of earlier releases count only writes.
+  const served = nodes.flatMap(({ sample, writesPerSecond }) =>
+    sample?.serving ? (sample.serving.servedMsAgo ?? []) : writesPerSecond ? 0 : [],
+  );
+  const isWaiting = (leading?.queues.undecidedSlots ?? 0) > 0;
+  return { atUnixMs, commitP99Ms, isWaiting, servedMsAgo: served.length === 0 ? null : Math.min(...served) };
+}
+
+/** Without those of hosts, of which the console knows more than their nodes do. */
+function troublesOfCluster(observed: ObservedCluster, slowCommits: SlowCommits | null): Trouble[] {
+  const status = clusterStatusOf({ ...observed, trends: { slowCommits, recurring: [] } });
+  const dueAtUnixMs = (status.certificatesExpireAtUnixMs ?? Infinity) - RENEW_CERTIFICATES_BEFORE_MS;
+  const hasLastedMs = Math.max(0, status.nowUnixMs - Math.max(status.cluster.createdAtUnixMs, dueAtUnixMs));
+  return troublesOf(verdictOf(status))
+    .filter(({ kind }) => kind !== 'host')
+    .map((trouble) => (trouble.kind === 'certificates' ? { ...trouble, hasLastedMs } : trouble));
+}
+
+function troublesOfHost({ hostId, name }: HostView, told: ToldReasons | undefined): Trouble[] {
+  const { reasons = [], alsoOf = [] } = told ?? {};
+  return hostTroubles({ id: hostId, name: listed([name, ...alsoOf]), clusterId: null, hostId }, reasons);
+}

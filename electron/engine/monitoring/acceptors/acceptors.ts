@@ -1,0 +1,127 @@
+/**
+ * Asks all members of a cluster what their disks hold for some slots. They are asked in parallel, each with a timeout,
+ * so one slow node does not delay the others. A member that does not answer is listed with the reason.
+ */
+
+import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-node/contract/agent.ts';
+import type { SlotWindow } from '../../../../cluster-node/contract/held-slots.ts';
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import type { AcceptorView, SlotDetail, SlotQuestion, SlotRow, SlotRows } from '../../../contract/slots.ts';
+import type { Agents } from '../../hosts/agents/agents.ts';
+import type { StoredMember } from '../../state/store/records.ts';
+import type { FleetStore } from '../../state/store/store.ts';
+import type { Observations } from '../telemetry/observations.ts';
+import { decidedWhen, type HistorySource } from './decided-when.ts';
+import { type AcceptorAnswer, slotRows } from './pure/slot-rows.ts';
+
+/** Timeout for a node. A healthy one answers within milliseconds. */
+const PATIENCE_MS = 3000;
+/**
+ * After this long without a sample, a node counts as silent and gets a shorter timeout. So a dead host does not delay
+ * the others.
+ */
+const SILENT_AFTER_MS = 3000;
+const PATIENCE_WITH_SILENT_MS = 500;
+
+export interface AcceptorsParts {
+  readonly agents: Pick<Agents, 'call'>;
+  readonly store: Pick<FleetStore, 'listMembers'>;
+  readonly observations: Pick<Observations, 'node'>;
+  readonly history: HistorySource;
+  readonly clock: () => number;
+}
+
+export async function askSlotRows(parts: AcceptorsParts, { clusterId, ...window }: SlotQuestion): Promise<SlotRows> {
+  const answers = await askAll(parts, clusterId, window);
+  const acceptors = answers.map(({ acceptor }) => acceptor);
+  // Members that are behind have already returned everything they hold of these slots.
+  const fromSlot = window.fromSlot ?? Math.max(1, newestSlot(parts, acceptors) - window.count + 1);
+  const rows = slotRows({ fromSlot, upToSlot: fromSlot + window.count - 1 }, answers);
+  return { atUnixMs: parts.clock(), acceptors, rows };
+}
+
+/** One slot with its value and when it was decided. The value comes from the first member that has all of it. */
+export async function askSlotDetail(
+  parts: AcceptorsParts,
+  { clusterId, slot }: { readonly clusterId: string; readonly slot: number },
+): Promise<SlotDetail> {
+  const { atUnixMs, acceptors, rows } = await askSlotRows(parts, { clusterId, fromSlot: slot, count: 1 });
+  const row = rows[0] as SlotRow;
+  const nodeIds = acceptors.map(({ nodeId }) => nodeId);
+  const [value, decidedBetween] = await Promise.all([
+    valueIn(parts, clusterId, row),
+    row.judgement.state === 'chosen' ? decidedWhen(parts.history, { slot, nodeIds, nowUnixMs: atUnixMs }) : null,
+  ]);
+  return { atUnixMs, acceptors, row, ...value, decidedBetween };
+}
+
+/** The highest slot that any member is known to have accepted. 1: none is known. */
+function newestSlot({ observations }: AcceptorsParts, acceptors: readonly AcceptorView[]): number {
+  const heads = acceptors.map(({ frontiers, nodeId }) => frontiers ?? observations.node(nodeId)?.sample);
+  return Math.max(1, ...heads.map((head) => head?.acceptedUpTo ?? 0));
+}
+
+/** If the slot is undecided, returns the value with the highest ballot, which later ballots must keep. */
+async function valueIn(
+  parts: AcceptorsParts,
+  clusterId: string,
+  { slot, cells }: SlotRow,
+): Promise<Pick<SlotDetail, 'value' | 'valueFrom'>> {
+  const members = membersOf(parts, clusterId);
+  const holders = cells
+    .flatMap((cell, at) => (cell.state === 'value' ? [{ ballot: cell.ballot, member: members[at] }] : []))
+    .sort((left, right) => right.ballot - left.ballot);
+  for (const { member } of holders) {
+    const asked = member && (await ask(parts, member, { call: 'heldValue', params: { nodeId: member.nodeId, slot } }));
+    if (member && asked?.answer?.value) return { value: asked.answer.value, valueFrom: member.name };
+  }
+  return { value: null, valueFrom: null };
+}
+
+function membersOf(parts: AcceptorsParts, clusterId: string): StoredMember[] {
+  return parts.store.listMembers(clusterId).sort((left, right) => left.memberSlot - right.memberSlot);
+}
+
+function askAll(parts: AcceptorsParts, clusterId: string, window: SlotWindow): Promise<AcceptorAnswer[]> {
+  return Promise.all(
+    membersOf(parts, clusterId).map(async (member) => {
+      const { nodeId, name, memberSlot } = member;
+      const { answer, reason } = await ask(parts, member, { call: 'heldSlots', params: { nodeId, window } });
+      const acceptor: AcceptorView = {
+        nodeId,
+        name,
+        memberSlot,
+        frontiers: answer?.frontiers ?? null,
+        reason,
+        heardAtUnixMs: answer === null ? heardAtUnixMs(parts, nodeId) : parts.clock(),
+      };
+      return { acceptor, held: answer?.slots ?? [] };
+    }),
+  );
+}
+
+function heardAtUnixMs(parts: AcceptorsParts, nodeId: string): number | null {
+  const seen = parts.observations.node(nodeId);
+  return seen?.sample ? seen.observedAtUnixMs : null;
+}
+
+async function ask<C extends AgentCall>(
+  parts: AcceptorsParts,
+  member: StoredMember,
+  { call, params }: { readonly call: C; readonly params: AgentParams<C> },
+): Promise<{ readonly answer: AgentResult<C> | null; readonly reason: string | null }> {
+  const late = Promise.withResolvers<never>();
+  const isSilent = parts.clock() - (heardAtUnixMs(parts, member.nodeId) ?? 0) > SILENT_AFTER_MS;
+  const patienceMs = isSilent ? PATIENCE_WITH_SILENT_MS : PATIENCE_MS;
+  const timer = setTimeout(() => late.reject(new Error(`no answer within ${formatDuration(patienceMs)}`)), patienceMs);
+  try {
+    return {
+      answer: await Promise.race([parts.agents.call(member.hostId, call, params), late.promise]),
+      reason: null,
+    };
+  } catch (error) {
+    return { answer: null, reason: error instanceof Error ? error.message : String(error) };
+  } finally {
+    clearTimeout(timer);
+  }
+}

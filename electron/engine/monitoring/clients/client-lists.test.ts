@@ -1,0 +1,111 @@
+import { expect, test } from 'vitest';
+import { mapFigures, nodeFigures } from '../../../../cluster-node/contract/recording.ts';
+import type { Traffic } from '../../../../cluster-node/contract/traffic.ts';
+import type { NodeRecording } from '../../../contract/causes.ts';
+import { firstOf, trafficTables } from '../../../contract/client-tables.ts';
+import { AgentError } from '../../hosts/agents/agent-error.ts';
+import type { Agents } from '../../hosts/agents/agents.ts';
+import { withoutKeyNames } from '../../incidents/bundles/pure/key-names.ts';
+import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
+import { type ClientListsParts, clientTraffic, prefixSizes } from './client-lists.ts';
+
+const NOW = 1_000_000;
+const clusterId = 'c-aaaaaaaa';
+const members = [1, 2, 3].map((slot) => ({
+  nodeId: `n-0000000${slot}`,
+  name: `node-${slot}`,
+  hostId: `h-0000000${slot}`,
+  hostName: `db${slot}`,
+  memberSlot: slot,
+}));
+const client = { address: '10.0.0.7', certificate: 'api', user: null };
+
+function trafficAt(atUnixMs: number, tookMs = 5): Traffic {
+  const usage = { calls: { ok: 10, overloaded: 2 }, receivedBytes: 100, sentBytes: 1024 };
+  const about = { method: 'KV/Range', prefix: '/secret/plans/' };
+  const request = { ...about, agoMs: 1000, client, outcome: 'ok', tookMs, receivedBytes: 10, sentBytes: 500 } as const;
+  return {
+    atUnixMs,
+    spanMs: 5000,
+    clients: [{ ...client, ...usage, refusedHandshakes: {}, lastFailure: null }],
+    methods: [{ method: about.method, ...usage }],
+    prefixes: [{ prefix: about.prefix, ...usage }],
+    slowest: [request],
+    largest: [request],
+  };
+}
+
+function recording(at: number, traffic: Traffic[], okCalls: number | null = 10): NodeRecording {
+  const sample = { atUnixMs: 500_000, spanMs: 1000, ...mapFigures(nodeFigures, () => null), okCalls, peers: [] };
+  const member = members[at] as (typeof members)[number];
+  return { ...member, samples: [sample], events: [], traffic, readAtUnixMs: NOW, lastRun: null, problem: null };
+}
+
+function listsOf(answer: (hostId: string) => unknown, recordings: NodeRecording[] = []): ClientListsParts {
+  return {
+    store: {
+      cluster: () => ({ name: 'orders' }) as StoredCluster,
+      listMembers: () => members as unknown as StoredMember[],
+    },
+    agents: { call: (async (hostId: string) => answer(hostId)) as Agents['call'] },
+    recordingsOf: async () => recordings,
+    observations: { node: () => null },
+    clock: () => NOW,
+  };
+}
+
+const earlierRelease = () =>
+  new AgentError({ kind: 'badRequest', host: 'db3', command: '', message: '', nextStep: '', outcomeUnknown: false });
+
+test('the last minute adds up the nodes whatever their clocks, and names one that counts nothing', async () => {
+  const lists = listsOf((hostId) => {
+    if (hostId === 'h-00000003') throw earlierRelease();
+    return trafficAt(hostId === 'h-00000001' ? 7 : 9e9);
+  });
+  const report = await clientTraffic(lists, { clusterId });
+  expect(report).toMatchObject({ fromUnixMs: NOW - 5000, toUnixMs: NOW, countedBy: ['node-1', 'node-2'] });
+  expect(report.notKnown).toEqual([expect.stringContaining('node-3 runs an earlier release')]);
+  expect(trafficTables(firstOf(report, { by: 'errors', count: 1 }), String).clients.rows).toEqual([
+    ['10.0.0.7', 'api', '–', '24', '200 B', '2 KiB', '4 overloaded'],
+  ]);
+});
+
+test('a period takes its own lists only, dates requests, and says what the records lack', async () => {
+  const lists = listsOf(
+    () => null,
+    [
+      recording(0, [trafficAt(502_000, 900), trafficAt(507_000), trafficAt(700_000)]),
+      recording(1, [trafficAt(900_000)]),
+      recording(2, [], null),
+    ],
+  );
+  const report = await clientTraffic(lists, { clusterId, period: { fromUnixMs: 400_000, toUnixMs: 600_000 } });
+  expect(report.clients[0]?.calls.ok).toBe(20);
+  expect(report.slowest.map(({ agoMs, tookMs }) => [report.toUnixMs - agoMs, tookMs])).toEqual([[501_000, 900]]);
+  expect(report.countedBy).toEqual(['node-1']);
+  expect(report.notKnown).toEqual([
+    expect.stringContaining('node-2 no longer has'),
+    expect.stringContaining('node-3 ran an earlier'),
+  ]);
+});
+
+test('sizes come from the next node if one cannot tell, and are unknown if none can', async () => {
+  const sizes = [{ prefix: 'a/', keys: 1, bytes: 9 }];
+  const lists = listsOf((hostId) => {
+    if (hostId !== 'h-00000002') throw earlierRelease();
+    return sizes;
+  });
+  expect(await prefixSizes(lists, { clusterId })).toEqual({ sizes, notKnown: [] });
+  expect(await prefixSizes(lists, { clusterId, nodeId: 'n-00000001' })).toEqual({
+    sizes: null,
+    notKnown: [expect.any(String)],
+  });
+});
+
+test('facts for a bundle name no prefix, and still show that it is the same one', () => {
+  const nodes = [recording(0, [trafficAt(1)]), recording(1, [trafficAt(2)])];
+  const settings = { heartbeatMs: 50, electionTimeoutMs: 300, acts: [], faults: [] };
+  const text = JSON.stringify(withoutKeyNames({ clusterId, fromUnixMs: 0, toUnixMs: 1, nodes, ...settings }));
+  expect(text).not.toContain('secret');
+  expect(text.match(/prefix-1\//g)).toHaveLength(6);
+});

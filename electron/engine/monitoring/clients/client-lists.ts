@@ -1,0 +1,142 @@
+/** Asks a cluster's nodes who calls them, and adds their lists up. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { totalOf } from '../../../../cluster-node/contract/client-calls.ts';
+import { callsIn } from '../../../../cluster-node/contract/recording.ts';
+import { LISTED_ROWS, mergeTraffic, ranked, type Traffic } from '../../../../cluster-node/contract/traffic.ts';
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import type { NodeRecording } from '../../../contract/causes.ts';
+import type { SizesQuestion, SizesReport, TrafficQuestion, TrafficReport } from '../../../contract/clients.ts';
+import type { Period } from '../../../contract/period.ts';
+import { AgentError } from '../../hosts/agents/agent-error.ts';
+import type { Agents } from '../../hosts/agents/agents.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import type { StoredMember } from '../../state/store/records.ts';
+import type { FleetStore } from '../../state/store/store.ts';
+import type { LiveContext } from '../live/context.ts';
+import { readRecordings } from '../recordings/recordings.ts';
+import type { Observations } from '../telemetry/observations.ts';
+
+/** A node that hangs must not hold up the lists of the others. */
+const PATIENCE_MS = 2000;
+const SCAN_MS = 30_000;
+/** Lists are recorded every five seconds. */
+const LIST_GAP_MS = 20_000;
+const TOO_OLD = 'runs an earlier release, which does not count requests. Apply the cluster to upgrade it.';
+
+export interface ClientListsParts {
+  readonly store: Pick<FleetStore, 'cluster' | 'listMembers'>;
+  readonly agents: Pick<Agents, 'call'>;
+  readonly recordingsOf: (period: Parameters<typeof readRecordings>[1]) => Promise<NodeRecording[]>;
+  readonly observations: Pick<Observations, 'node'>;
+  readonly clock: () => number;
+}
+
+export function clientParts(parts: LiveContext): ClientListsParts {
+  return { ...parts, recordingsOf: (period) => readRecordings(parts, period) };
+}
+
+/** `traffic` null: unknown. */
+interface Counted {
+  readonly name: string;
+  readonly traffic: readonly Traffic[] | null;
+  readonly notKnown: readonly string[];
+}
+
+/** Throws FailureError `notFound`. */
+export async function clientTraffic(
+  parts: ClientListsParts,
+  { period, ...about }: TrafficQuestion,
+): Promise<TrafficReport> {
+  const members = askedMembers(parts, about);
+  const counted = await (period
+    ? recorded(parts, members, { ...period, clusterId: about.clusterId })
+    : Promise.all(members.map((member) => lastMinute(parts, member))));
+  const known = counted.flatMap(({ traffic }) => traffic ?? []);
+  const { atUnixMs, spanMs, ...lists } = mergeTraffic(known, LISTED_ROWS);
+  const nowUnixMs = parts.clock();
+  return {
+    ...(known.length > 0
+      ? { fromUnixMs: atUnixMs - spanMs, toUnixMs: atUnixMs }
+      : (period ?? { fromUnixMs: nowUnixMs, toUnixMs: nowUnixMs })),
+    ...lists,
+    countedBy: counted.flatMap(({ name, traffic }) => (traffic === null ? [] : name)),
+    notKnown: counted.flatMap(({ notKnown }) => notKnown),
+  };
+}
+
+/** Throws FailureError `notFound`. */
+export async function prefixSizes(parts: ClientListsParts, question: SizesQuestion): Promise<SizesReport> {
+  const { agents, observations } = parts;
+  const fitness = ({ nodeId }: StoredMember) => {
+    const sample = observations.node(nodeId)?.sample;
+    if (!sample) return 0;
+    if (sample.behind !== null || !sample.quorumConnected) return 1;
+    return sample.role === 'leader' ? 2 : 3;
+  };
+  const notKnown: string[] = [];
+  for (const member of ranked(askedMembers(parts, question), fitness)) {
+    try {
+      const sizes = await agents.call(member.hostId, 'prefixSizes', { nodeId: member.nodeId, timeoutMs: SCAN_MS });
+      const doubt = `The sizes are those of ${member.name}, which may lack the newest changes.`;
+      return { sizes, notKnown: fitness(member) === 1 ? [doubt] : [] };
+    } catch (error) {
+      notKnown.push(problemOf(member, error));
+    }
+  }
+  return { sizes: null, notKnown };
+}
+
+function askedMembers({ store }: ClientListsParts, { clusterId, nodeId }: SizesQuestion): StoredMember[] {
+  const { name } = store.cluster(clusterId);
+  const members = store.listMembers(clusterId).filter((member) => member.nodeId === (nodeId ?? member.nodeId));
+  if (nodeId === undefined || members.length > 0) return members;
+  const message = `${nodeId} is no member of ${name}.`;
+  throw new FailureError({ kind: 'notFound', message, nextStep: 'Choose one of its nodes.' });
+}
+
+async function lastMinute({ agents, clock }: ClientListsParts, member: StoredMember): Promise<Counted> {
+  const { name, hostId, nodeId } = member;
+  const late = sleep(PATIENCE_MS, null, { ref: false });
+  try {
+    const traffic = await Promise.race([agents.call(hostId, 'traffic', { nodeId }), late]);
+    if (traffic !== null) return { name, traffic: [{ ...traffic, atUnixMs: clock() }], notKnown: [] };
+    return { name, traffic: null, notKnown: [`${name} did not answer within ${formatDuration(PATIENCE_MS)}.`] };
+  } catch (error) {
+    return { name, traffic: null, notKnown: [problemOf(member, error)] };
+  }
+}
+
+async function recorded(
+  parts: ClientListsParts,
+  members: readonly StoredMember[],
+  asked: Period & { readonly clusterId: string },
+): Promise<Counted[]> {
+  const recordings = await parts.recordingsOf({ ...asked, withTraffic: true });
+  return recordings
+    .filter((recording) => members.some(({ nodeId }) => nodeId === recording.nodeId))
+    .map((recording) => countedIn(recording, asked));
+}
+
+/** A recording also holds the first lines after its period. */
+function countedIn({ name, problem, ...recording }: NodeRecording, { fromUnixMs, toUnixMs }: Period): Counted {
+  const isWithin = (one: { atUnixMs: number; spanMs: number }) =>
+    one.atUnixMs > fromUnixMs && one.atUnixMs - one.spanMs < toUnixMs;
+  const traffic = (recording.traffic ?? []).filter(isWithin);
+  const samples = recording.samples.filter(isWithin);
+  const lacking = (why: string): Counted => ({ name, traffic: traffic.length > 0 ? traffic : null, notKnown: [why] });
+  if (problem !== null) return lacking(`${name}: ${problem}`);
+  if (samples.length === 0) return lacking(`${name} has no flight record of this period.`);
+  if (samples.some((sample) => callsIn(sample) === null))
+    return lacking(`${name} ran an earlier release in this period, which does not count requests.`);
+  const firstCall = samples.find((sample) => totalOf(callsIn(sample) ?? {}) > 0);
+  const listedFrom = recording.traffic?.[0]?.atUnixMs ?? recording.readAtUnixMs;
+  if (firstCall !== undefined && listedFrom - firstCall.atUnixMs > LIST_GAP_MS)
+    return lacking(`${name} no longer has the lists of the beginning of this period.`);
+  return { name, traffic, notKnown: [] };
+}
+
+function problemOf({ name }: StoredMember, error: unknown): string {
+  if (error instanceof AgentError && error.kind === 'badRequest') return `${name} ${TOO_OLD}`;
+  if (error instanceof AgentError && error.kind === 'notRunning') return `${name} is not running.`;
+  return `${name}: ${failureOf(error).message.replace(/\.?$/, '.')}`;
+}

@@ -1,0 +1,165 @@
+/** Starts, follows and heals operators' commands. Their hosts may have no agent, so they are asked over SSH. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { FaultView } from '../../../contract/model.ts';
+import type { HostContext } from '../../hosts/registry/context.ts';
+import { type ShellCommand, scriptFromStdin } from '../../hosts/ssh/basics/shell-command.ts';
+import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
+import { FailureError, failureOf } from '../../state/failures/failure.ts';
+import {
+  armScript,
+  type CommandLease,
+  clearScript,
+  FAULTS_FOLDER,
+  type HeldCommand,
+  healScript,
+  lookScript,
+  NOT_ARMED,
+  parseHeld,
+  searchScript,
+  UNDO_SECONDS,
+} from './command-holder.ts';
+import { asHeld, type CommandView, isOpenCommand, newCommand, withState } from './command-view.ts';
+import type { FaultLedger } from './ledger.ts';
+
+const LOOK_EVERY_MS = 1000;
+/** For a fault whose undo has failed or whose host is silent, which may last for days. */
+const TROUBLED_EVERY_MS = 5000;
+const HEALING_EVERY_MS = 200;
+const ANSWER_WITHIN_MS = 15_000;
+/** A silent host that is not known to hold anything delays a list or a heal for this long. */
+const SEARCH_MS = 3000;
+
+interface CommandParts extends Pick<HostContext, 'store' | 'hosts' | 'clock'> {
+  readonly ledger: FaultLedger;
+}
+
+/** `held`: the host's last answer. */
+export interface FollowedCommand {
+  held: HeldCommand | null;
+}
+
+export class CommandFaults {
+  readonly #parts: CommandParts;
+  /** Questions about one fault take turns, so that no late answer replaces a newer one. */
+  readonly #followed = new Map<string, FollowedCommand & { turn: Promise<void> }>();
+  readonly #closed = new AbortController();
+
+  constructor(parts: CommandParts) {
+    this.#parts = parts;
+  }
+
+  /** Follows the faults that an earlier engine has left. */
+  start(): void {
+    for (const { faultId } of this.#parts.store.listFaults(null).filter(isOpenCommand)) this.#follow(faultId);
+  }
+
+  close(): void {
+    this.#closed.abort();
+  }
+
+  /** Throws if the command has certainly not run. If the host's answer is lost, the fault is `unknown` and is read back. */
+  async inject(lease: CommandLease, { hostId, run }: { hostId: string; run: string }, signal: AbortSignal) {
+    const { hosts, ledger, clock } = this.#parts;
+    await hosts.connection(hostId, signal);
+    signal.throwIfAborted();
+    const host = hosts.view(hostId).name;
+    ledger.putCommand(newCommand(lease, { hostId, host, isOwn: true }, clock()));
+    const followed: FollowedCommand = this.#follow(lease.faultId);
+    const view = await this.#ask(lease.faultId, armScript(lease, run));
+    if (view?.state !== 'notInjected') return followed;
+    throw new FailureError({
+      kind: 'notInjected',
+      host,
+      message: `The undo cannot be armed, so the command was not run. ${view.command?.failure?.message}`,
+      nextStep: `The login needs flock, setsid and timeout, and must be able to write ~/${FAULTS_FOLDER}.`,
+    });
+  }
+
+  look(faultId: string): Promise<FaultView | null> {
+    return this.#ask(faultId, lookScript(faultId));
+  }
+
+  /** Has the undo run now, and returns the fault as it is afterwards. */
+  async heal({ faultId, clusterId, title, command: { undo } }: CommandView, signal: AbortSignal) {
+    let view = await this.#ask(faultId, healScript(faultId));
+    const hasNoRecord = view?.state === 'unknown' && view.command?.failure?.kind === 'stillHeld';
+    if (hasNoRecord) view = await this.#ask(faultId, armScript({ faultId, clusterId, title, undo, ttlMs: 0 }, null));
+    const giveUpAtMs = performance.now() + UNDO_SECONDS * 1000 + ANSWER_WITHIN_MS;
+    const isPending = () => view?.state === 'healing' || (view?.state === 'active' && !view.command?.failure);
+    while (isPending() && performance.now() < giveUpAtMs) {
+      await delay(HEALING_EVERY_MS, undefined, { signal });
+      view = await this.look(faultId);
+    }
+    return view;
+  }
+
+  /** Reads the known faults again, and looks for those of other consoles on the hosts that are likely to let us in. */
+  async search(): Promise<void> {
+    const { store, hosts } = this.#parts;
+    const open = store.listHosts().filter(({ hostId, facts, auth }) => {
+      const { state, failure } = hosts.view(hostId).reachability;
+      return state === 'reachable' || (failure === null && facts !== null && auth.kind !== 'password');
+    });
+    const known = [...this.#followed.keys()].map((faultId) => this.look(faultId));
+    const found = Promise.allSettled(open.map(({ hostId, name }) => this.#searchOn(hostId, name)));
+    await Promise.all([...known, Promise.race([found, delay(SEARCH_MS, undefined, { ref: false })])]);
+  }
+
+  async #searchOn(hostId: string, host: string): Promise<void> {
+    const { store, ledger, clock } = this.#parts;
+    for (const held of await this.#run(hostId, searchScript)) {
+      if (held.undoneMsAgo !== null || ledger.get(held.faultId) || !store.getCluster(held.clusterId)) continue;
+      const view = newCommand(held, { hostId, host, isOwn: false }, clock() + held.remainingMs - held.ttlMs);
+      ledger.putCommand(asHeld(view, held, clock()));
+      this.#follow(held.faultId);
+    }
+  }
+
+  #follow(faultId: string) {
+    const followed = { held: null, turn: Promise.resolve() };
+    this.#followed.set(faultId, followed);
+    const poll = async () => {
+      for (let view = this.#parts.ledger.get(faultId); isOpenCommand(view); view = await this.look(faultId))
+        await delay(view.command.failure ? TROUBLED_EVERY_MS : LOOK_EVERY_MS, undefined, {
+          signal: this.#closed.signal,
+        });
+      this.#followed.delete(faultId);
+    };
+    poll().catch(() => undefined);
+    return followed;
+  }
+
+  async #ask(faultId: string, script: ShellCommand): Promise<FaultView | null> {
+    const followed = this.#followed.get(faultId);
+    const ask = () => followed && this.#askNow(faultId, script, followed);
+    if (followed) await (followed.turn = followed.turn.then(ask, ask));
+    return this.#parts.ledger.get(faultId);
+  }
+
+  async #askNow(faultId: string, script: ShellCommand, followed: FollowedCommand): Promise<void> {
+    const { store, ledger, clock } = this.#parts;
+    const view = ledger.get(faultId);
+    if (!isOpenCommand(view) || this.#closed.signal.aborted) return;
+    const { hostId, isOwn } = view.command;
+    if (store.getHost(hostId) === null) return ledger.giveUp(view);
+    const next = await this.#run(hostId, script).then(
+      ([held = null]) => asHeld(view, (followed.held = held), clock()),
+      (error: unknown) =>
+        view.state === 'injecting' && error instanceof SshError && error.exitCode === NOT_ARMED
+          ? { ...withState(view, 'notInjected', failureOf(error)), endedAtUnixMs: clock() }
+          : withState(view, 'unknown', failureOf(error)),
+    );
+    // The cluster may have been destroyed meanwhile.
+    if (this.#closed.signal.aborted || ledger.get(faultId) === null) return;
+    ledger.putCommand(next);
+    if (isOwn && next.endedAtUnixMs !== null) await this.#run(hostId, clearScript(faultId)).catch(() => undefined);
+  }
+
+  async #run(hostId: string, script: ShellCommand): Promise<HeldCommand[]> {
+    const { signal } = this.#closed;
+    const connection = await this.#parts.hosts.connection(hostId, signal);
+    // The braces keep a script that arrives in part from running in part.
+    const stdin = `{\n${script}\n}\n`;
+    return parseHeld((await connection.exec(scriptFromStdin, { stdin, signal, patienceMs: ANSWER_WITHIN_MS })).stdout);
+  }
+}

@@ -1,0 +1,36 @@
+/** When the console's probes could not reach a client port. No flight record has that, so the fleet file keeps it. */
+import * as z from 'zod';
+import { isBroken, PROBE_INTERVAL_MS, type ProbedPath } from '../../../../cluster-node/contract/probes.ts';
+import { type BrokenPath, brokenPathSchema } from '../../../contract/causes.ts';
+import type { FleetStore } from '../../state/store/store.ts';
+
+const BROKEN = 'brokenPaths';
+const KEPT = 200;
+
+type Store = Pick<FleetStore, 'getDocument' | 'putDocument'>;
+
+export function brokenPathsOf(store: Store, clusterId: string): BrokenPath[] {
+  return store.getDocument(BROKEN, clusterId, z.array(brokenPathSchema)) ?? [];
+}
+
+/** Call it once in each interval of the probes, and when a path changes. */
+export function noteBrokenPaths(
+  store: Store,
+  { clusterId, paths, nowUnixMs }: { clusterId: string; paths: readonly ProbedPath[]; nowUnixMs: number },
+): void {
+  const broken = paths.filter(({ state }) => isBroken(state));
+  if (broken.length === 0) return;
+  const known = brokenPathsOf(store, clusterId);
+  const before = broken.map(({ memberSlot, state }) =>
+    known.findLast(
+      (one) =>
+        one.memberSlot === memberSlot && one.state === state && nowUnixMs - one.toUnixMs <= 2 * PROBE_INTERVAL_MS,
+    ),
+  );
+  const now = broken.map((path, at) => ({
+    ...path,
+    fromUnixMs: before[at]?.fromUnixMs ?? nowUnixMs,
+    toUnixMs: nowUnixMs,
+  }));
+  store.putDocument(BROKEN, clusterId, [...known.filter((one) => !before.includes(one)), ...now].slice(-KEPT));
+}

@@ -1,0 +1,223 @@
+/**
+ * The console's own probes of the client ports. It calls with the certificate that it hands to clients. The direct
+ * paths that have worked are in the fleet file, so a later command knows them too. A port that is not watched directly
+ * is called through SSH, and rarely, since each such call starts a process on the host.
+ */
+import { readFileSync } from 'node:fs';
+import type { Duplex } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+import tls from 'node:tls';
+import * as z from 'zod';
+import type { ConsolePath } from '../../../../cluster-node/contract/client-service.ts';
+import { clientAddressOf } from '../../../../cluster-node/contract/node-addresses.ts';
+import { Prober, type ProbeTarget } from '../../../../cluster-node/contract/prober.ts';
+import {
+  isBroken,
+  PROBE_INTERVAL_MS,
+  PROBE_SERVER_NAME,
+  probeTimeoutMs,
+} from '../../../../cluster-node/contract/probes.ts';
+import { PROBE_CURVE, probeOver } from '../../../../cluster-node/formats/probe-call.ts';
+import type { StoredMember } from '../../state/store/records.ts';
+import type { LiveContext } from '../live/context.ts';
+import { FRESH_MS } from '../status/observed-cluster.ts';
+import { noteBrokenPaths } from './broken-paths.ts';
+
+const WATCHED = 'watchedPorts';
+const LOOK_MS = 500;
+/** `settle` waits this long for a path that has never worked, and this long for one that has begun to fail. */
+const FIRST_PROBE_MS = 300;
+const SETTLE_MS = 8000;
+const SETTLE_STEP_MS = 10;
+/** A line whose round trip takes longer is full, and loses packets. */
+const SOUND_LINE_MS = 500;
+const RELAYED_INTERVAL_MS = 60_000;
+const RELAYED_RETRY_MS = 10_000;
+
+export class PortProbes {
+  readonly #parts: LiveContext;
+  readonly #probers = new Map<string, Prober>();
+  readonly #relayed = new Map<string, Prober>();
+  readonly #contexts = new Map<string, { readonly texts: string; readonly context: tls.SecureContext }>();
+  readonly #sockets = new Set<tls.TLSSocket>();
+  readonly #timer = setInterval(() => this.#look(), LOOK_MS).unref();
+  readonly #stopped = new AbortController();
+  #lookedAtMs = 0;
+
+  constructor(parts: LiveContext) {
+    this.#parts = parts;
+  }
+
+  stop(): void {
+    this.#stopped.abort();
+    clearInterval(this.#timer);
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  paths(clusterId: string): ConsolePath[] {
+    const relayed = this.#relayed.get(clusterId)?.paths.filter(({ state }) => state === 'ok' || isBroken(state)) ?? [];
+    return (this.#probers.get(clusterId)?.paths ?? []).map((path) => {
+      const other = path.state === 'notWatched' && relayed.find(({ memberSlot }) => memberSlot === path.memberSlot);
+      return other ? { ...other, isThroughSsh: true } : path;
+    });
+  }
+
+  /** Resolves when the paths to the nodes that have reported have a result. An engine that has just started has none. */
+  async settle(): Promise<void> {
+    const startedAtMs = performance.now();
+    while (!this.#stopped.signal.aborted) {
+      this.#look();
+      const waitedMs = performance.now() - startedAtMs;
+      const isOpen = ({ isInDoubt }: Prober) =>
+        (isInDoubt && waitedMs < SETTLE_MS) || (this.#sockets.size > 0 && waitedMs < FIRST_PROBE_MS);
+      if (![...this.#probers.values()].some(isOpen)) return;
+      await sleep(Math.max(SETTLE_STEP_MS, waitedMs / 20));
+    }
+  }
+
+  /** Returns the member slots to which the paths led. */
+  unwatchBroken(clusterId: string): number[] {
+    return [this.#probers, this.#relayed].flatMap((probers) => probers.get(clusterId)?.unwatchBroken() ?? []);
+  }
+
+  #look(): void {
+    const { store, log } = this.#parts;
+    const [beforeMs, nowMs] = [this.#lookedAtMs, performance.now()];
+    this.#lookedAtMs = nowMs;
+    const isNew = (intervalMs: number) => Math.floor(nowMs / intervalMs) !== Math.floor(beforeMs / intervalMs);
+    const isNewTurn = isNew(PROBE_INTERVAL_MS);
+    try {
+      const clusterIds = store.listClusters().map(({ clusterId }) => clusterId);
+      for (const kept of [this.#probers, this.#relayed, this.#contexts])
+        for (const known of kept.keys()) if (!clusterIds.includes(known)) kept.delete(known);
+      for (const clusterId of clusterIds) {
+        const prober = this.#proberOf(clusterId);
+        const targets = store.listMembers(clusterId).map((member) => this.#targetOf(member, prober));
+        prober.look(targets, () => isNewTurn);
+        this.#relayedProberOf(clusterId).look(this.#toRelay(clusterId, targets), () => isNew(RELAYED_INTERVAL_MS));
+        if (isNewTurn) this.#noteBroken(clusterId);
+      }
+    } catch (error) {
+      log.error({ err: error }, 'client ports not probed');
+    }
+  }
+
+  /** While a host does not report, the console's own network may be at fault, so a failure there says nothing. */
+  #targetOf(member: StoredMember, prober: Prober): ProbeTarget {
+    const seen = this.#parts.observations.node(member.nodeId);
+    const isFresh = seen !== null && this.#parts.clock() - seen.observedAtUnixMs <= FRESH_MS;
+    const target = { ...member, address: clientAddressOf(member) };
+    if (isFresh && seen.sample !== null) return { ...target, counts: seen.sample.believedLeader ? 'always' : 'skip' };
+    const mayRun = !isFresh || seen.service.state === 'running';
+    return { ...target, counts: mayRun && prober.isWatched(target) ? 'ifOk' : 'skip' };
+  }
+
+  #toRelay(clusterId: string, targets: readonly ProbeTarget[]): ProbeTarget[] {
+    if (this.#parts.store.getCluster(clusterId)?.lifecycle !== 'provisioned') return [];
+    const closed = this.#proberOf(clusterId).paths.filter(({ state }) => state === 'notWatched');
+    return targets.filter(
+      ({ memberSlot, counts }) => counts === 'always' && closed.some((path) => path.memberSlot === memberSlot),
+    );
+  }
+
+  #relayedProberOf(clusterId: string): Prober {
+    const prober =
+      this.#relayed.get(clusterId) ??
+      new Prober({
+        call: (target) => this.#callThroughSsh(clusterId, target),
+        nowMs: () => performance.now(),
+        retryMs: RELAYED_RETRY_MS,
+        watched: [],
+        onWatched: () => undefined,
+      });
+    this.#relayed.set(clusterId, prober);
+    return prober;
+  }
+
+  #proberOf(clusterId: string): Prober {
+    const { store, log } = this.#parts;
+    const prober =
+      this.#probers.get(clusterId) ??
+      new Prober({
+        call: (target) => this.#callDirectly(clusterId, target),
+        nowMs: () => performance.now(),
+        watched: store.getDocument(WATCHED, clusterId, z.array(z.string())) ?? [],
+        onChange: () => this.#noteBroken(clusterId),
+        onWatched: (watched) => {
+          try {
+            if (store.getCluster(clusterId) !== null) store.putDocument(WATCHED, clusterId, watched);
+          } catch (error) {
+            log.warn({ err: error }, 'watched client ports not stored');
+          }
+        },
+      });
+    this.#probers.set(clusterId, prober);
+    return prober;
+  }
+
+  #noteBroken(clusterId: string): void {
+    const { store, clock, log } = this.#parts;
+    try {
+      if (!this.#stopped.signal.aborted && store.getCluster(clusterId) !== null)
+        noteBrokenPaths(store, { clusterId, paths: this.paths(clusterId), nowUnixMs: clock() });
+    } catch (error) {
+      log.warn({ err: error }, 'broken client ports not stored');
+    }
+  }
+
+  /** Silence at a port that has worked counts only if the host answers promptly over SSH. Else line or console are busy. */
+  async #callDirectly(clusterId: string, target: ProbeTarget): ReturnType<typeof probeOver> {
+    const { store, agents } = this.#parts;
+    const result = await this.#call(clusterId, target);
+    if ((result !== 'dropped' && result !== 'unanswered') || !this.#probers.get(clusterId)?.isWatched(target))
+      return result;
+    const askedAtMs = performance.now();
+    await agents.call(store.getMember(target.nodeId)?.hostId ?? '', 'clock', {}).catch(() => null);
+    return performance.now() - askedAtMs > SOUND_LINE_MS || this.#stopped.signal.aborted ? null : result;
+  }
+
+  /** A relay that does not open may be SSH's fault, so it says nothing about the port. */
+  async #callThroughSsh(clusterId: string, target: ProbeTarget): ReturnType<typeof probeOver> {
+    const { store, ways } = this.#parts;
+    const cluster = store.getCluster(clusterId);
+    const member = store.listMembers(clusterId).find(({ nodeId }) => nodeId === target.nodeId);
+    if (cluster === null || member === undefined || this.#contextOf(clusterId) === null) return null;
+    const relay = await ways.fromHost(cluster, member, this.#stopped.signal).catch(() => null);
+    return relay && this.#call(clusterId, target, relay.stream).finally(() => relay.stream.destroy());
+  }
+
+  async #call(clusterId: string, { address, clientPort }: ProbeTarget, through?: Duplex): ReturnType<typeof probeOver> {
+    const secureContext = this.#contextOf(clusterId);
+    if (secureContext === null) return null;
+    const timeoutMs = probeTimeoutMs(this.#parts.store.getCluster(clusterId)?.electionTimeoutMs ?? 0);
+    const socket = tls.connect({
+      host: address,
+      ...(through ? { socket: through } : { port: clientPort }),
+      secureContext,
+      ALPNProtocols: ['h2'],
+      servername: PROBE_SERVER_NAME,
+      checkServerIdentity: (_, certificate) => tls.checkServerIdentity(address, certificate),
+    });
+    this.#sockets.add(socket);
+    const result = await probeOver(socket, { isTls: true, timeoutMs });
+    this.#sockets.delete(socket);
+    return this.#stopped.signal.aborted ? null : result;
+  }
+
+  /** null: this console has no certificate for clients, or the files are being replaced. */
+  #contextOf(clusterId: string): tls.SecureContext | null {
+    const files = this.#parts.keysOf(clusterId).access();
+    try {
+      const [ca, cert, key] = [files.ca, files.cert, files.key].map((path) => readFileSync(path, 'utf8'));
+      const texts = [ca, cert, key].join();
+      // Parsing the certificates costs as much as the handshake.
+      const known = this.#contexts.get(clusterId);
+      if (known?.texts === texts) return known.context;
+      const context = tls.createSecureContext({ ca, cert, key, ecdhCurve: PROBE_CURVE });
+      this.#contexts.set(clusterId, { texts, context });
+      return context;
+    } catch {
+      return null;
+    }
+  }
+}

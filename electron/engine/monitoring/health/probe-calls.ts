@@ -1,0 +1,43 @@
+import { implement } from '@orpc/server';
+import { CONSOLE_SLOT } from '../../../../cluster-node/contract/client-service.ts';
+import { isBroken } from '../../../../cluster-node/contract/probes.ts';
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { proberName } from '../../../../cluster-node/judgement/client-words.ts';
+import { probeCalls } from '../../../contract/probes.ts';
+import type { LiveContext } from '../live/context.ts';
+import { namesIn } from '../status/cluster-status.ts';
+import type { PortProbes } from './port-probes.ts';
+
+const os = implement(probeCalls);
+
+interface ProbeCallParts extends LiveContext {
+  readonly probes: PortProbes;
+}
+
+export function probeHandlers(parts: ProbeCallParts) {
+  return os.router({
+    settle: os.settle.handler(() => parts.probes.settle().then(() => ({}))),
+    unwatch: os.unwatch.handler(async ({ input: { clusterId } }) => {
+      const { name: cluster } = parts.nodes.status(clusterId).cluster;
+      const act = { kind: 'portsUnwatch', title: `Stop watching the closed client ports of ${cluster}`, cluster };
+      const say = (paths: string[]) => (paths.length === 0 ? 'no path was broken' : listed(paths));
+      return { paths: await parts.audit.act(act, () => unwatch(parts, clusterId), say) };
+    }),
+  });
+}
+
+async function unwatch({ probes, agents, nodes }: ProbeCallParts, clusterId: string): Promise<string[]> {
+  await probes.settle();
+  const now = nodes.status(clusterId);
+  const nameOf = namesIn(now);
+  const named = (from: number, slots: readonly number[]) =>
+    slots.map((to) => `from ${proberName(from, nameOf)} to ${nameOf(to)}`);
+  const ofNodes = await Promise.all(
+    now.members
+      .filter(({ sample }) => sample?.serving?.probes.some(({ state }) => isBroken(state)))
+      .map(async ({ hostId, nodeId, memberSlot }) =>
+        named(memberSlot, (await agents.call(hostId, 'unwatchPorts', { nodeId })).memberSlots),
+      ),
+  );
+  return [...ofNodes.flat(), ...named(CONSOLE_SLOT, probes.unwatchBroken(clusterId))];
+}

@@ -1,0 +1,92 @@
+/**
+ * One source of a merged log: a node's log or a host's journal. It is read in pages, and its times are converted to the
+ * engine's clock.
+ */
+import type { LogPageRequest } from '../../../../cluster-node/contract/log-page.ts';
+import type { JournalCursor, JournalEntry, JournalOf, JournalSource } from '../../../contract/journal.ts';
+import type { Agents } from '../../hosts/agents/agents.ts';
+import type { Hosts } from '../../hosts/registry/hosts.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+import type { FleetStore } from '../../state/store/store.ts';
+import { pageOfHostJournal, type ReadPage } from './host-journal.ts';
+
+export interface JournalParts {
+  readonly store: Pick<FleetStore, 'listMembers'>;
+  readonly agents: Pick<Agents, 'call' | 'clockOffsetMs'>;
+  readonly hosts: Pick<Hosts, 'get' | 'connection' | 'view'>;
+  readonly clock: () => number;
+}
+
+export interface LogSource {
+  readonly sourceId: string;
+  /** Host clock minus engine clock; null: unknown. */
+  readonly clockOffsetMs: () => number | null;
+  readonly read: (request: LogPageRequest) => Promise<ReadPage>;
+}
+
+/** The current sources. They change with the cluster's members. */
+export function sourcesOf({ store, agents, hosts }: JournalParts, of: JournalOf): LogSource[] {
+  if (of.kind === 'cluster')
+    return store.listMembers(of.clusterId).map(({ nodeId, hostId }) => ({
+      sourceId: nodeId,
+      clockOffsetMs: () => agents.clockOffsetMs(hostId),
+      read: (request) => agents.call(hostId, 'logPage', { nodeId, ...request }),
+    }));
+  const { hostId } = of;
+  return [
+    {
+      sourceId: hostId,
+      clockOffsetMs: () => agents.clockOffsetMs(hostId) ?? hosts.view(hostId).clockOffsetMs,
+      read: async (request) => pageOfHostJournal(await hosts.connection(hostId), request),
+    },
+  ];
+}
+
+export interface SourcePage {
+  readonly entries: readonly JournalEntry[];
+  readonly source: JournalSource;
+}
+
+/** Never throws. The returned source says why it could not be read. */
+export async function readSource(
+  source: LogSource,
+  request: Omit<LogPageRequest, 'from'> & { readonly from: JournalCursor },
+  clock: () => number,
+): Promise<SourcePage> {
+  const { sourceId } = source;
+  const clockOffsetMs = source.clockOffsetMs();
+  const silent = { sourceId, answeredAtUnixMs: null, problem: null, note: null, skippedLines: 0, clockOffsetMs };
+  try {
+    const from = placeIn(sourceId, request.from, clockOffsetMs ?? 0);
+    const { entries, skippedLines, note = null } = await source.read({ ...request, from });
+    return {
+      entries: onEngineClock(entries, { sourceId, clockOffsetMs: clockOffsetMs ?? 0, otherwiseUnixMs: clock() }),
+      source: { ...silent, answeredAtUnixMs: clock(), skippedLines, note },
+    };
+  } catch (error) {
+    return { entries: [], source: { ...silent, problem: failureOf(error).message } };
+  }
+}
+
+function placeIn(
+  sourceId: string,
+  { atUnixMs, positions }: JournalCursor,
+  clockOffsetMs: number,
+): LogPageRequest['from'] {
+  const position = positions[sourceId];
+  if (position !== undefined) return { kind: 'entry', position };
+  if (atUnixMs === null) return { kind: 'end' };
+  return { kind: 'time', unixMs: Math.max(0, Math.round(atUnixMs + clockOffsetMs)) };
+}
+
+function onEngineClock(
+  entries: ReadPage['entries'],
+  parts: { readonly sourceId: string; readonly clockOffsetMs: number; readonly otherwiseUnixMs: number },
+): JournalEntry[] {
+  const first = entries.find(({ atUnixMs }) => atUnixMs !== null)?.atUnixMs ?? null;
+  let lastUnixMs = first === null ? parts.otherwiseUnixMs : first - parts.clockOffsetMs;
+  return entries.map(({ identifier = null, ...entry }) => {
+    if (entry.atUnixMs !== null) lastUnixMs = Math.round(entry.atUnixMs - parts.clockOffsetMs);
+    return { ...entry, sourceId: parts.sourceId, atUnixMs: lastUnixMs, identifier };
+  });
+}

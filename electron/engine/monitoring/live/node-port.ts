@@ -1,0 +1,21 @@
+/** What operations on nodes need from the rest of the engine. */
+import type { Agents } from '../../hosts/agents/agents.ts';
+import type { ClusterStatus } from '../status/cluster-status.ts';
+import type { LeaderChanges } from '../telemetry/leader-changes.ts';
+import type { Observations } from '../telemetry/observations.ts';
+
+/** The dependencies for controlling a node's service and observing the result. */
+export interface ServicePort {
+  readonly agents: Pick<Agents, 'call'>;
+  readonly observations: Observations;
+  readonly clock: () => number;
+  /** The cluster as it is seen now. Throws FailureError `notFound`. */
+  readonly status: (clusterId: string) => ClusterStatus;
+}
+
+export interface NodePort extends ServicePort {
+  readonly leaders: LeaderChanges;
+}
+
+/** Sees the nodes, and cannot call them. */
+export type NodeReader = Omit<NodePort, 'agents'>;

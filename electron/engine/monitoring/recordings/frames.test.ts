@@ -1,0 +1,46 @@
+import { expect, it } from 'vitest';
+import { recordedSampleSchema } from '../../../../cluster-node/contract/recording.ts';
+import type { NodeRecording } from '../../../contract/causes.ts';
+import { layoutOf } from '../telemetry/rings/row-layout.ts';
+import { framesOf } from './frames.ts';
+
+/** Each text is a node's believed leader by the second; a dot is a second without a sample. */
+function leaders(beliefs: readonly string[], events: NodeRecording['events'] = []): string {
+  const nodes = beliefs.map((text, at) => {
+    const samples = text.split('').flatMap((one, second) =>
+      one === '.'
+        ? []
+        : recordedSampleSchema.parse({
+            atUnixMs: 1e6 + second * 1000 + 500,
+            spanMs: 1000,
+            believedLeader: Number(one),
+            hasQuorum: Number(one),
+            peers: [],
+          }),
+    );
+    return {
+      nodeId: `n-0000000${at}`,
+      hostId: `h-0000000${at}`,
+      memberSlot: at + 1,
+      samples,
+      events,
+      problem: null,
+    } as NodeRecording;
+  });
+  const frames = framesOf({ clusterId: 'c-00000001', voters: [1, 2, 3] }, nodes, 0);
+  const values = Array.from(
+    frames,
+    ({ rows }) => rows.find(({ kind }) => kind === 'cluster')?.values[layoutOf('cluster').indexOf('leader')],
+  );
+  return values.map((value) => (Number.isInteger(value) ? value : '.')).join('');
+}
+
+it('takes a creation for no outage', () => {
+  const beliefs = ['00110', '00110', '..110'];
+  expect(leaders(beliefs, [{ kind: 'runBegan', atUnixMs: 1e6, text: '' }])).toBe('..110');
+  expect(leaders(beliefs)).toBe('00110');
+});
+
+it('does not believe a cut-off node while the others miss a second, but when they stay silent', () => {
+  expect(leaders(['1.1....', '1.1....', '0000000'])).toBe('1.1..00');
+});

@@ -1,0 +1,129 @@
+/** Turns the flight records of a cluster into frames of the history. */
+
+import { clientStates } from '../../../../cluster-node/contract/client-service.ts';
+import { callsIn, handshakesIn, type RecordedSample } from '../../../../cluster-node/contract/recording.ts';
+import { recordedClientService } from '../../../../cluster-node/judgement/client-service.ts';
+import type { NodeRecording } from '../../../contract/causes.ts';
+import { clientRatesOf, clusterRatesOf } from '../telemetry/client-rates.ts';
+import { Frame } from '../telemetry/rings/frame.ts';
+
+interface Seen {
+  readonly node: NodeRecording;
+  readonly sample: RecordedSample;
+}
+
+/** A shorter pause leaves no gap. */
+const SHORT_PAUSE_MS = 300;
+/** A sample is stamped a moment after its period has ended. */
+const STAMP_MS = 20;
+const BLIP_MS = 2000;
+const LONGEST_RUN_MS = 20_000;
+
+/** Oldest first: one frame a second from `secondsFromUnixMs` on, and one in ten seconds before that. */
+export function* framesOf(
+  { clusterId, voters }: { readonly clusterId: string; readonly voters: readonly number[] },
+  nodes: readonly NodeRecording[],
+  secondsFromUnixMs: number,
+): Generator<Frame> {
+  const moments = new Map<number, Map<string, Seen>>();
+  for (const node of nodes)
+    for (const sample of node.samples)
+      for (const atUnixMs of momentsOf(sample, sample.atUnixMs < secondsFromUnixMs ? 10_000 : 1000)) {
+        const seen = moments.get(atUnixMs) ?? new Map<string, Seen>();
+        moments.set(atUnixMs, seen.set(node.nodeId, worseOf(seen.get(node.nodeId), { node, sample })));
+      }
+  const isWhole = nodes.every(({ problem }) => problem === null);
+  let ledAtUnixMs = 0;
+  // A cluster that is being created has no outage.
+  let isBorn = !nodes.every(
+    ({ samples, events: [first] }) => samples.length === 0 || (first?.kind === 'runBegan' && !first.lastRun),
+  );
+  for (const [atUnixMs, byNode] of [...moments].sort(([a], [b]) => a - b)) {
+    const seen = [...byNode.values()];
+    const frame = new Frame(atUnixMs);
+    for (const { node, sample } of seen) frame.put(node.nodeId, nodeFigures(sample));
+    for (const [hostId, { cpuRatio, load1, memoryUsedRatio, diskUsedRatio }] of new Map(
+      seen.map(({ node, sample }) => [node.hostId, sample]),
+    ))
+      frame.put(hostId, { cpuRatio, load1, memoryUsedRatio, diskUsedRatio });
+    // Busy nodes miss a second now and then, and the one that is left may be cut off.
+    const isBlip = seen.length <= voters.length / 2 && atUnixMs - ledAtUnixMs <= BLIP_MS;
+    const figures = clusterFigures(seen, voters, isWhole && !isBlip);
+    if (figures.leader) ledAtUnixMs = atUnixMs;
+    isBorn ||= Boolean(figures.leader);
+    if (isBorn) frame.put(clusterId, figures);
+    yield frame;
+  }
+}
+
+/** The time steps that a sample covers: those in which the process ran. A long pause remains a gap. */
+function momentsOf({ atUnixMs, spanMs, longestPauseMs }: RecordedSample, stepMs: number): number[] {
+  const last = Math.floor(atUnixMs / stepMs);
+  const ranMs = spanMs - Math.max(0, (longestPauseMs ?? 0) - SHORT_PAUSE_MS);
+  const first = Math.min(last, Math.ceil((atUnixMs - Math.min(ranMs, LONGEST_RUN_MS) - STAMP_MS) / stepMs));
+  return Array.from({ length: last - first + 1 }, (_, at) => (first + at) * stepMs);
+}
+
+/** If several samples fall on one step, the peak must be kept. */
+function worseOf(known: Seen | undefined, next: Seen): Seen {
+  const delayMs = ({ sample }: Seen) =>
+    Math.max(sample.commitP99Ms ?? 0, sample.longestSyncMs ?? 0, sample.longestPauseMs ?? 0);
+  return known !== undefined && delayMs(known) > delayMs(next) ? known : next;
+}
+
+const writesPerSecond = ({ writes, spanMs }: RecordedSample) => ((writes ?? 0) * 1000) / spanMs;
+
+function clientRates(sample: RecordedSample) {
+  const [calls, refusedHandshakes] = [callsIn(sample), handshakesIn(sample)];
+  const bytes = { receivedBytes: sample.receivedBytes ?? 0, sentBytes: sample.sentBytes ?? 0 };
+  return calls && refusedHandshakes && clientRatesOf({ calls, refusedHandshakes, ...bytes }, sample.spanMs);
+}
+
+const SAME_IN_HISTORY = [
+  'decidedUpTo',
+  'appliedUpTo',
+  'commitP50Ms',
+  'commitP99Ms',
+  'fsyncP50Ms',
+  'fsyncP99Ms',
+  'believedLeader',
+  'leaderBallot',
+  'pendingRequests',
+  'undecidedSlots',
+  'dataBytes',
+  'residentBytes',
+  'callP50Ms',
+  'callP99Ms',
+  'connections',
+  'watchers',
+] as const;
+
+function nodeFigures(sample: RecordedSample) {
+  const roundTrips = sample.peers.flatMap(({ roundTripMs }) => roundTripMs ?? []);
+  return {
+    ...Object.fromEntries(SAME_IN_HISTORY.map((name) => [name, sample[name]])),
+    ...clientRates(sample),
+    writesPerSecond: writesPerSecond(sample),
+    // A sample has a hundred ticks, so the longest delay is the 99th percentile.
+    eventLoopLagMs: sample.longestPauseMs,
+    slowestPeerMs: roundTrips.length === 0 ? null : Math.max(...roundTrips),
+  };
+}
+
+/** `isWhole`: every node's record was read. */
+function clusterFigures(seen: readonly Seen[], voters: readonly number[], isWhole: boolean) {
+  const [led] = seen
+    .map(({ sample }) => sample)
+    .filter(({ believedLeader, hasQuorum }) => believedLeader && hasQuorum)
+    .sort((a, b) => (b.leaderBallot ?? 0) - (a.leaderBallot ?? 0));
+  const { state } = recordedClientService(
+    seen.flatMap(({ node: { memberSlot }, sample }) => (voters.includes(memberSlot) ? { memberSlot, sample } : [])),
+  );
+  return {
+    ...(isWhole && clusterRatesOf(seen.map(({ sample }) => clientRates(sample)))),
+    writesPerSecond: isWhole ? seen.reduce((sum, { sample }) => sum + writesPerSecond(sample), 0) : null,
+    leader: led?.believedLeader ?? (isWhole ? 0 : null),
+    ballot: led?.leaderBallot,
+    clientService: led === undefined && !isWhole ? null : clientStates.indexOf(led ? state : 'stopped'),
+  };
+}

@@ -1,0 +1,99 @@
+/** What the nodes report of their alerts, and what would keep an alert from arriving. Pure. */
+import { formatByAddress, type Receiver } from '../../../../cluster-node/contract/alert-settings.ts';
+import { DEFAULT_ALERT_AFTER_MS } from '../../../../cluster-node/contract/alerts.ts';
+import type { Duties } from '../../../../cluster-node/contract/duties.ts';
+import { formatDuration, listed, roughly } from '../../../../cluster-node/contract/wording.ts';
+import { type AlertsView, formatLabels } from '../../../contract/alert-view.ts';
+import { mailServerText } from '../../../contract/alerts.ts';
+import { deliveryAdvice } from '../../../contract/delivery-advice.ts';
+import type { Caution } from '../../../contract/diagnoses.ts';
+import type { ClusterStatus } from './cluster-status.ts';
+import type { MemberStatus } from './member-status.ts';
+
+/** undefined: nothing was ever set. */
+export function alertsOf({ cluster, members, hosts, nowUnixMs }: ClusterStatus): AlertsView | undefined {
+  const settings = cluster.duties?.alerts;
+  if (settings === undefined) return undefined;
+  const reports = members.flatMap(({ name, sample }) => (sample?.alerts ? { node: name, ...sample.alerts } : []));
+  const firing = new Map(reports.flatMap((report) => report.firing.map((alert) => [alert.key, alert] as const)));
+  return {
+    receivers: settings.receivers.map((receiver) => ({
+      name: receiver.name,
+      kind: receiver.kind,
+      target: targetOf(receiver),
+      failures: reports.flatMap(({ node, failures }) =>
+        failures.flatMap(({ receiver: name, ...failure }) => (name === receiver.name ? { node, ...failure } : [])),
+      ),
+    })),
+    silences: settings.silences.flatMap(({ untilUnixMs, nodeId }): AlertsView['silences'] => {
+      if (untilUnixMs <= nowUnixMs) return [];
+      if (nodeId === undefined) return [{ untilUnixMs, host: null, hostId: null }];
+      const hostId = members.find((member) => member.nodeId === nodeId)?.hostId;
+      return hostId === undefined ? [] : [{ untilUnixMs, hostId, host: hosts.get(hostId)?.name ?? hostId }];
+    }),
+    firing: reports.length === 0 ? null : [...firing.values()],
+    afterMs: settings.afterMs ?? DEFAULT_ALERT_AFTER_MS,
+    consoleUrl: settings.consoleUrl ?? null,
+  };
+}
+
+function targetOf(receiver: Receiver): string {
+  if (receiver.kind === 'mail') return `${receiver.to.join(', ')} by ${mailServerText(receiver)}`;
+  const { origin, format, bearer, header } = receiver;
+  const details = [format && `as ${formatLabels[format]}`, bearer && 'with a bearer token', header && `with ${header}`];
+  return [origin, ...details.filter(Boolean)].join(', ');
+}
+
+/** The node's release loads these duties, but ignores their proxy, a token or a format. */
+export function ignoresPartOf(
+  { proxy, alerts }: Omit<Duties, 'revision'>,
+  { sample }: Pick<MemberStatus, 'sample'>,
+): boolean {
+  if (sample === null || sample.knowsProxy) return false;
+  // Discord and Google Chat refuse the earlier body, which shows as a failure. Teams drops it silently.
+  const isIgnored = (one: Receiver) =>
+    one.kind !== 'mail' &&
+    (one.bearer ??
+      one.header ??
+      one.format ??
+      (one.kind === 'webhook' && formatByAddress(new URL(one.origin)) === 'teams'));
+  return proxy !== undefined || (alerts?.receivers ?? []).some(isIgnored);
+}
+
+export function dutyCautions(status: ClusterStatus, alerts: AlertsView | undefined): Caution[] {
+  const { cluster, members, nowUnixMs } = status;
+  if (cluster.duties === undefined || cluster.lifecycle === 'destroying') return [];
+  const { duties } = cluster;
+  const failing = (alerts?.receivers ?? []).flatMap(({ name, failures }) =>
+    [...Map.groupBy(failures, ({ reason }) => reason)].map(([reason, same]): Caution => {
+      const nodes = same.map(({ node }) => node);
+      return {
+        kind: 'alertsFail',
+        nodeIds: members.filter((member) => nodes.includes(member.name)).map(({ nodeId }) => nodeId),
+        cause: `Alerts from ${listed(nodes)} do not reach ${name}: ${reason}.`,
+        nextStep: deliveryAdvice(same[0]?.cause),
+        remedies: [{ kind: 'testAlerts', cluster: cluster.name }],
+      };
+    }),
+  );
+  const silenced = (alerts?.silences ?? []).map(
+    ({ host, untilUnixMs }): Caution => ({
+      kind: 'alertsSilenced',
+      nodeIds: [],
+      cause: `Alerts${host === null ? '' : ` about ${host}`} are silenced.`,
+      nextStep: `This ends by itself in ${formatDuration(roughly(Math.max(1000, untilUnixMs - nowUnixMs)))}.`,
+    }),
+  );
+  const behind = members.filter(
+    ({ sample }) =>
+      sample !== null && ((sample.dutiesRevision ?? 0) < duties.revision || ignoresPartOf(duties, { sample })),
+  );
+  const missing: Caution = {
+    kind: 'dutiesMissing',
+    nodeIds: behind.map(({ nodeId }) => nodeId),
+    cause: `The present settings for alerts and backups are not in effect on ${listed(behind.map(({ name }) => name))}.`,
+    nextStep: 'Apply the plan.',
+    remedies: [{ kind: 'applyPlan', cluster: cluster.name }],
+  };
+  return [...failing, ...silenced, ...(behind.length > 0 ? [missing] : [])];
+}

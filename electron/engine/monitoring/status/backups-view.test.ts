@@ -1,0 +1,56 @@
+import { expect, it } from 'vitest';
+import { handlingOf } from '../../../../cluster-node/contract/backups.ts';
+import { describeInEffect } from '../../../contract/scheduled-backups.ts';
+import { backupCautions, backupsViewOf, sayFateOfBackups } from './backups-view.ts';
+import type { ClusterStatus } from './cluster-status.ts';
+
+const knowing = (lastAtUnixMs: number | null) => ({ sample: { backups: { lastAtUnixMs, trouble: null } } });
+const lastOf = (...members: object[]) =>
+  backupsViewOf({ cluster: {}, members } as unknown as ClusterStatus).lastAtUnixMs;
+
+it('says that there is no backup only if all nodes report', () => {
+  expect(lastOf(knowing(null), knowing(null))).toBeNull();
+  expect(lastOf(knowing(null), { sample: null })).toBeUndefined();
+  expect(lastOf(knowing(5), { sample: null })).toBe(5);
+});
+
+const HOUR_MS = 3_600_000;
+const toFolder = { store: { kind: 'folder', path: '/mnt/b' } } as const;
+const hourly = { settings: { backupEveryMs: HOUR_MS }, duties: { revision: 1, backups: toFolder } };
+const asWanted = { everyMs: HOUR_MS, handling: handlingOf(toFolder) };
+
+/** One member for each report. undefined: it takes no backups. */
+function statusOf(cluster: object, ...reports: (object | undefined)[]) {
+  const members = reports.map((report, at) => ({
+    name: `node-${at + 1}`,
+    hostId: `db${at + 1}`,
+    memberSlot: at + 1,
+    sample: { dutiesRevision: 1, backups: report && { lastAtUnixMs: 5, trouble: null, ...report } },
+  }));
+  return { cluster, members, hosts: new Map() } as unknown as ClusterStatus;
+}
+
+it('shows what each node does, and apart from it what is only wanted', () => {
+  expect(backupsViewOf(statusOf(hourly, asWanted, asWanted)).notApplied).toBeUndefined();
+  const behind = statusOf(hourly, { everyMs: 6 * HOUR_MS, handling: handlingOf() }, undefined);
+  expect(describeInEffect(backupsViewOf(behind))).toBe(
+    'every 6 h, keeping 24 hourly, 7 daily and 4 weekly, not encrypted, on the hosts only (node-1); off (node-2)',
+  );
+  expect(backupsViewOf(behind).notApplied).toEqual(asWanted);
+  expect(sayFateOfBackups(behind).join()).toContain('no node sends any there');
+});
+
+it('takes what was last applied for nodes that do not tell', () => {
+  const changed = { ...hourly, settings: {}, lastApplied: hourly };
+  for (const status of [statusOf(changed), statusOf(changed, {})])
+    expect(backupsViewOf(status)).toMatchObject({ inEffect: [asWanted], notApplied: { everyMs: null } });
+});
+
+it('warns of a folder on the own disk until a newer backup has left it, and of an earlier unit', () => {
+  const causes = (...reports: object[]) =>
+    backupCautions(statusOf({ ...hourly, place: 'system' }, ...reports)).map(({ cause }) => cause);
+  const stayed = { ...asWanted, ownDiskOf: 2 };
+  expect(causes(stayed, asWanted)).toEqual([expect.stringContaining("db2's own disk")]);
+  expect(causes(stayed, { ...asWanted, lastAtUnixMs: 6 })).toEqual([]);
+  expect(causes(asWanted, {})).toEqual([expect.stringContaining('node-2 cannot start')]);
+});

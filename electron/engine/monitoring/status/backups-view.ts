@@ -1,0 +1,115 @@
+/** What the nodes report of a cluster's scheduled backups, and what becomes of those. Pure. */
+import { backupTroubleIn, handlingOf } from '../../../../cluster-node/contract/backups.ts';
+import type { NodeSample } from '../../../../cluster-node/contract/sample.ts';
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import type { Caution } from '../../../contract/diagnoses.ts';
+import {
+  type BackupsView,
+  type Schedule,
+  sayWhatOutlivesHosts,
+  takesBackups,
+} from '../../../contract/scheduled-backups.ts';
+import type { ClusterStatus } from './cluster-status.ts';
+import type { MemberStatus } from './member-status.ts';
+import type { ClusterDesired } from './observed-cluster.ts';
+
+export function backupsViewOf(status: ClusterStatus): BackupsView {
+  const sender = senderToOwnDisk(status);
+  return {
+    settings: status.cluster.duties?.backups ?? {},
+    ...lastBackupOf(status),
+    ...schedulesOf(status),
+    ...(sender && { ownDiskOfHost: hostOf(status, sender) }),
+  };
+}
+
+function lastBackupOf({ members }: ClusterStatus): Pick<BackupsView, 'lastAtUnixMs' | 'trouble' | 'warning'> {
+  const reports = members.flatMap(({ sample }) => sample?.backups ?? []);
+  if (reports.length === 0) return {};
+  const lastAtUnixMs = Math.max(...reports.map((report) => report.lastAtUnixMs ?? 0)) || null;
+  const trouble = backupTroubleIn(reports);
+  // The nodes that are away may hold all copies.
+  if (lastAtUnixMs === null && members.some(({ sample }) => !sample)) return { trouble };
+  const [pruned] = reports.flatMap(({ pruning }) => pruning ?? []).sort((a, b) => b.atUnixMs - a.atUnixMs);
+  return { lastAtUnixMs, trouble, ...(pruned?.warning && { warning: pruned.warning }) };
+}
+
+function schedulesOf({ cluster, members }: ClusterStatus): Pick<BackupsView, 'inEffect' | 'notApplied'> {
+  const scheduleBy = ({ settings }: Pick<ClusterDesired, 'settings'>): Schedule =>
+    settings?.backupEveryMs === undefined
+      ? { everyMs: null }
+      : { everyMs: settings.backupEveryMs, handling: handlingOf(cluster.duties?.backups) };
+  const [wanted, applied] = [scheduleBy(cluster), scheduleBy(cluster.lastApplied ?? cluster)];
+  // Nodes of earlier releases say only whether they take backups, and which duties they have.
+  const scheduleIn = ({ backups, dutiesRevision = 0 }: NodeSample): Schedule => {
+    if (backups === undefined) return { everyMs: null };
+    const known = dutiesRevision === (cluster.duties?.revision ?? 0) ? handlingOf(cluster.duties?.backups) : undefined;
+    return { everyMs: backups.everyMs ?? applied.everyMs ?? undefined, handling: backups.handling ?? known };
+  };
+  const keyOf = ({ everyMs, handling }: Schedule) => JSON.stringify({ everyMs, handling });
+  const told = members.flatMap(({ name, sample }) => (sample ? { name, schedule: scheduleIn(sample) } : []));
+  const groups = [...Map.groupBy(told, ({ schedule }) => keyOf(schedule)).values()].map((same) => ({
+    ...same[0]?.schedule,
+    nodes: same.map(({ name }) => name),
+  }));
+  const inEffect = groups.length > 0 ? groups : [{ ...applied, nodes: [] }];
+  return { inEffect, ...(inEffect.some((one) => keyOf(one) !== keyOf(wanted)) && { notApplied: wanted }) };
+}
+
+/** Only the nodes that know of the newest backup count. */
+function senderToOwnDisk(status: ClusterStatus): MemberStatus | undefined {
+  const { cluster, members } = status;
+  if (cluster.duties?.backups?.store?.kind !== 'folder') return undefined;
+  const { lastAtUnixMs } = lastBackupOf(status);
+  const reports = members
+    .flatMap(({ sample }) => sample?.backups ?? [])
+    .filter((one) => one.lastAtUnixMs === lastAtUnixMs);
+  return members.find(({ memberSlot }) => reports.some(({ ownDiskOf }) => ownDiskOf === memberSlot));
+}
+
+function hostOf({ hosts }: ClusterStatus, { hostId }: MemberStatus): string {
+  return hosts.get(hostId)?.name ?? hostId;
+}
+
+export function backupCautions(status: ClusterStatus): Caution[] {
+  const { cluster, members } = status;
+  const store = cluster.duties?.backups?.store;
+  if (store?.kind !== 'folder' || cluster.lifecycle === 'destroying') return [];
+  const cautions: Caution[] = [];
+  const sender = senderToOwnDisk(status);
+  if (sender)
+    cautions.push({
+      kind: 'backupFolder',
+      nodeIds: [sender.nodeId],
+      cause: sayOwnDisk(store.path, hostOf(status, sender)),
+      nextStep: MOUNT_IT,
+    });
+  const earlier = members.filter(({ sample }) => sample?.backups && sample.backups.everyMs === undefined);
+  if (cluster.place === 'system' && earlier.length > 0)
+    cautions.push({
+      kind: 'backupFolder',
+      nodeIds: earlier.map(({ nodeId }) => nodeId),
+      cause: `Until an upgrade, ${listed(earlier.map(({ name }) => name))} cannot start while the mount of ${store.path} hangs.`,
+      nextStep: 'Apply the plan.',
+      remedies: [{ kind: 'applyPlan', cluster: cluster.name }],
+    });
+  return cautions;
+}
+
+/** For a cluster that is about to be destroyed. */
+export function sayFateOfBackups(status: ClusterStatus): string[] {
+  const view = backupsViewOf(status);
+  if (!takesBackups(view) && view.settings.store === undefined)
+    return [
+      'Scheduled backups are off; any earlier ones on its hosts are deleted too. Files that you saved yourself stay.',
+    ];
+  return [
+    `The scheduled backups on its hosts are deleted too. ${sayWhatOutlivesHosts(view)} Files that you saved yourself stay.`,
+  ];
+}
+
+export const MOUNT_IT = 'Mount the share there or choose another store, then test the backups.';
+
+export function sayOwnDisk(path: string, host: string): string {
+  return `${path} is on ${host}'s own disk, so the last backup is not off the hosts.`;
+}

@@ -1,0 +1,61 @@
+/** What will hurt later, although nothing is wrong with the nodes now. Pure. */
+
+import { drivesTimerOf } from '../../../../cluster-node/contract/host-layout.ts';
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import type { Caution } from '../../../contract/diagnoses.ts';
+import { type Advice, advice, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
+import type { ClusterStatus } from './cluster-status.ts';
+import type { MemberStatus } from './member-status.ts';
+
+type End = 'logout' | 'reboot';
+
+const effects: Readonly<Record<End, readonly [one: string, many: string]>> = {
+  logout: [
+    "ends with its login's last session, such as this console's",
+    "end with their logins' last sessions, such as this console's",
+  ],
+  reboot: ['stays down after a reboot', 'stay down after a reboot'],
+};
+
+/** Nodes with the same end and the same way to mend it share one caution. A lab is not meant to last. */
+export function cautionsOf(status: ClusterStatus): Caution[] {
+  if (status.cluster.origin === 'lab' || status.cluster.lifecycle === 'destroying') return [];
+  return (['logout', 'reboot'] as const).flatMap((end) => {
+    const ending = status.members.filter(({ observation }) => observation?.service.endsAt === end);
+    const groups = Map.groupBy(ending, (member) => textOf(wayFor(status, member, end)));
+    return [...groups].map(([nextStep, members]): Caution => {
+      const hosts = listed([...new Set(members.map(({ hostId }) => status.hosts.get(hostId)?.name ?? hostId))]);
+      return {
+        kind: end === 'logout' ? 'endsAtLogout' : 'downAfterReboot',
+        nodeIds: members.map(({ nodeId }) => nodeId),
+        cause: `${listed(members.map(({ name }) => name))} on ${hosts} ${effects[end][members.length === 1 ? 0 : 1]}.`,
+        nextStep,
+        ...remediesOf(members.slice(0, 1).map((member) => wayFor(status, member, end))),
+      };
+    });
+  });
+}
+
+export function driveCautions({ cluster, members, hosts }: ClusterStatus): Caution[] {
+  return members
+    .filter(({ sample }) => sample?.host?.smart.isOverdue)
+    .map(({ nodeId, hostId }) => ({
+      kind: 'drivesUnread',
+      nodeIds: [nodeId],
+      cause: `The timer on ${hosts.get(hostId)?.name ?? hostId} no longer reads the drives, so one that fails raises no alert.`,
+      nextStep: `Apply the plan. If it is empty, see \`journalctl -u ${drivesTimerOf(nodeId).name}\` there.`,
+      remedies: [{ kind: 'applyPlan', cluster: cluster.name }],
+    }));
+}
+
+function wayFor({ cluster, hosts }: ClusterStatus, { hostId }: MemberStatus, end: End): Advice {
+  const apply = { kind: 'applyPlan', cluster: cluster.name } as const;
+  if (cluster.place === 'system') return advice('Apply the plan, which enables the unit again.', apply);
+  const { user = 'USER', serviceManager } = hosts.get(hostId)?.facts ?? {};
+  if (serviceManager === 'none') return 'There is no systemd to start a node: start it yourself after each reboot.';
+  const restart = end === 'logout' ? ' If the plan is empty, restart the node.' : '';
+  return advice(
+    `Let the login linger (\`loginctl enable-linger ${user}\` as root), then apply the plan.${restart}`,
+    apply,
+  );
+}

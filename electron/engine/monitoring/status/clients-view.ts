@@ -1,0 +1,55 @@
+/** The judgement of client-service.ts for a cluster's status, with words and remedies. */
+import { type ClientsView, clientStates } from '../../../../cluster-node/contract/client-service.ts';
+import { describeFault } from '../../../../cluster-node/contract/fault-kinds.ts';
+import { pathsOf } from '../../../../cluster-node/judgement/client-service.ts';
+import { clientHeadline, clientReason, runbookFor } from '../../../../cluster-node/judgement/client-words.ts';
+import { servingNodes } from '../../../../cluster-node/judgement/judge.ts';
+import type { Remedy } from '../../../contract/remedies.ts';
+import { type ClusterStatus, namesIn } from './cluster-status.ts';
+import type { MemberStatus } from './member-status.ts';
+import { holdingFaults } from './observed-cluster.ts';
+import { verdictOf } from './verdict.ts';
+
+export function clientsOf(status: ClusterStatus): ClientsView {
+  const { situation } = verdictOf(status);
+  const { clients: service, consolePaths = [] } = situation;
+  return {
+    ...service,
+    headline: clientHeadline(service),
+    reasons: service.findings.map((finding) => clientReason(finding, namesIn(status))),
+    paths: pathsOf(servingNodes(situation, situation.quorum), consolePaths),
+  };
+}
+
+/** For the history: a position in `clientStates`. Without a quorum, clients are not served either. null: unknown. */
+export function clientsFigure(status: ClusterStatus): number | null {
+  const { quorum, clients } = verdictOf(status).situation;
+  return quorum.hasQuorum === null ? null : clientStates.indexOf(quorum.hasQuorum ? clients.state : 'stopped');
+}
+
+export function hasClientFault({ nodeId }: MemberStatus, { faults }: ClusterStatus): boolean {
+  return holdingFaults(faults).some(
+    ({ kind, nodes }) =>
+      kind !== 'command' &&
+      describeFault(kind).on === 'clients' &&
+      nodes.some((node) => node.nodeId === nodeId && node.state === 'active'),
+  );
+}
+
+/** Whether probes fail only at nodes that hold a fault of clients. */
+export function isInjected(
+  { kind, seenBy, memberSlots }: ClientsView['findings'][number],
+  status: ClusterStatus,
+): boolean {
+  const members = status.members.filter(({ memberSlot }) => memberSlots.includes(memberSlot));
+  return seenBy.length > 0 && kind !== 'expired' && members.every((member) => hasClientFault(member, status));
+}
+
+export function remediesForClients({ findings }: ClientsView, status: ClusterStatus): Remedy[] {
+  const cluster = status.cluster.name;
+  const runbooks = [...new Set(findings.map(runbookFor))].map((runbook): Remedy => ({ kind: 'readRunbook', runbook }));
+  const mayBeMeant = findings.some(
+    (one) => one.seenBy.length > 0 && one.kind !== 'expired' && !isInjected(one, status),
+  );
+  return mayBeMeant ? [...runbooks, { kind: 'unwatchPorts', cluster }] : runbooks;
+}

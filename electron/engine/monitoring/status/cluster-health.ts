@@ -1,0 +1,67 @@
+/** The judge's verdict as a cluster's health: its level, a headline, and a list of what else there is to know. */
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { headlineOf, predicateOf } from '../../../../cluster-node/judgement/headline.ts';
+import { conditions, type Finding } from '../../../../cluster-node/judgement/judge.ts';
+import { wayToRenew } from '../../../contract/certificates.ts';
+import type { ClusterView } from '../../../contract/model.ts';
+import type { Remedy } from '../../../contract/remedies.ts';
+import { remediesOf, textOf } from '../../state/failures/pure/advice.ts';
+import { clientsOf, remediesForClients } from './clients-view.ts';
+import type { ClusterStatus } from './cluster-status.ts';
+import { adviceFor } from './diagnoses.ts';
+import { alarmsOf, describeQuorum } from './node-words.ts';
+import { verdictOf } from './verdict.ts';
+
+export function healthOf(status: ClusterStatus): ClusterView['health'] {
+  const verdict = verdictOf(status);
+  const { level, findings, situation } = verdict;
+  const clients = situation.quorum.hasQuorum === false ? null : clientsOf(status);
+  // The alarms say why puts are refused.
+  const reasons = clients?.reasons.filter((_, at) => clients.findings[at]?.kind !== 'putsRefused') ?? [];
+  const points = [
+    ...reasons,
+    ...describeQuorum(status),
+    ...alarmsOf(status),
+    ...describeOthers(findings, situation.quorum.working),
+  ];
+  const remedies: Remedy[] = clients ? remediesForClients(clients, status) : [];
+  if (clients === null && level === 'bad') remedies.push({ kind: 'readRunbook', runbook: 'no-quorum' });
+  if (findings.some(({ condition }) => conditions[condition].incident?.[0] === 'certificates'))
+    remedies.unshift(wayToRenew(status.cluster.name, status.keys));
+  const busy = overloadIn(findings, status);
+  return {
+    level,
+    ...(level === 'ok' && busy.overload && { shownLevel: 'warn' }),
+    headline: headlineOf(verdict, 'Ready for writes'),
+    detail: points.join(' '),
+    points,
+    ...remediesOf([{ remedies }]),
+    ...busy,
+  };
+}
+
+function overloadIn(findings: readonly Finding[], status: ClusterStatus): Pick<ClusterView['health'], 'overload'> {
+  const nodeIds = new Set(findings.map(({ condition, node }) => condition === 'hostBusy' && node?.nodeId));
+  const members = status.members.filter(({ nodeId }) => nodeIds.has(nodeId));
+  const hostIds = [...new Set(members.map(({ hostId }) => hostId))];
+  if (hostIds.length === 0) return {};
+  const names = listed(hostIds.map((hostId) => status.hosts.get(hostId)?.name ?? hostId));
+  const text = `${hostIds.length > 2 ? `${hostIds.length} hosts` : names} ${hostIds.length === 1 ? 'is' : 'are'} short of CPU.`;
+  return { overload: { text, nextStep: textOf(adviceFor('hostBusy', members, status)), hostIds } };
+}
+
+/** The findings of which the sentences on clients, quorum and alarms say nothing. */
+function describeOthers(findings: readonly Finding[], working: readonly number[]): string[] {
+  const others = findings.filter(
+    ({ node, alarm, ofClients, condition }) =>
+      !alarm && !ofClients && !conditions[condition].isSummary && (!node || working.includes(node.memberSlot)),
+  );
+  return [...Map.groupBy(others, ({ condition, part, text }) => `${condition} ${part} ${text[0]}`).values()].map(
+    (same) => {
+      const [first] = same as [Finding];
+      const names = same.flatMap(({ node }) => node?.name ?? []);
+      const part = first.part ? `: ${first.part}` : '';
+      return `${names.length === 0 ? '' : `${listed(names)} ${predicateOf(first, names.length)}${part}. `}${first.text[0]}`;
+    },
+  );
+}

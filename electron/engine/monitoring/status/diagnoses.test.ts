@@ -1,0 +1,111 @@
+import { expect, it } from 'vitest';
+import type { AlarmKind } from '../../../../cluster-node/contract/alarms.ts';
+import { clientsOf, remediesForClients } from './clients-view.ts';
+import { clusterStatusOf } from './cluster-status.ts';
+import { diagnosesOf } from './diagnoses.ts';
+import type { ObservedCluster } from './observed-cluster.ts';
+import { type Change, type Example, faultExample, NOW, nodeIdOf, observedExample } from './observed-example.ts';
+
+function diagnosed(example: Partial<Example>, also: Partial<ObservedCluster> = {}) {
+  return diagnosesOf(clusterStatusOf({ ...observedExample({ voters: 3, ...example }), ...also }));
+}
+
+/** "kind, member slots, first remedy" for each diagnosis. */
+function inShort(...given: Parameters<typeof diagnosed>): string[] {
+  return diagnosed(...given).map(({ kind, nodeIds, remedies }) =>
+    [kind, nodeIds.map((id) => id.at(-1)).join(''), remedies?.[0]?.kind].join(' '),
+  );
+}
+
+const frozen = (slot: number): Change => ({ sample: false, answeredPid: 100 + slot });
+const alone: Change = { sample: { quorumConnected: false, believedLeader: 0, role: 'follower' } };
+const under = (kind: AlarmKind): Change => ({
+  sample: { activeAlarms: [{ kind, text: 'it hurts' }], votes: kind !== 'diskFull' },
+});
+const everywhere = (change: Change) => ({ change: { 1: change, 2: change, 3: change } });
+
+it('finds nothing in a healthy cluster, or in one that is being created', () => {
+  expect(diagnosed({})).toEqual([]);
+  expect(diagnosed({ change: { 2: frozen(2) } }, { isNew: true })).toEqual([]);
+});
+
+it('blames the frozen majority with its hosts, and not the node that waits for it', () => {
+  expect(diagnosed({ change: { 1: alone, 2: frozen(2), 3: frozen(3) } })).toMatchObject([
+    {
+      level: 'bad',
+      nodeIds: [nodeIdOf(2), nodeIdOf(3)],
+      cause: expect.stringMatching(/^node-2 and node-3 on host-2 and host-3 are frozen/),
+      remedies: [
+        { kind: 'restartNode', node: 'node-2' },
+        { kind: 'restartNode', node: 'node-3' },
+      ],
+    },
+  ]);
+});
+
+it('does not call a node cut off that waits for two full disks', () => {
+  expect(inShort({ change: { 1: alone, 2: under('diskFull'), 3: under('diskFull') } })).toEqual([
+    'diskFull 23 showHost',
+  ]);
+});
+
+it('tells a real cut from an injected one', () => {
+  expect(inShort({ change: { 3: alone } })).toEqual(['cutOff 3 showHost']);
+  expect(inShort({ change: { 3: alone }, partition: [[1, 2], [3]] })).toEqual(['injectedFault 3 healFaults']);
+  expect(inShort({ partition: [[2], [3]] })).toEqual(['injectedFault  healFaults']);
+});
+
+it('says once what all nodes say', () => {
+  const cluster = { ...observedExample({ voters: 3 }).cluster, settings: { quotaBytes: 1 << 26 } };
+  expect(inShort(everywhere(under('memoryShort')), { cluster })).toEqual(['quotaReached 123 raiseQuota']);
+  expect(inShort(everywhere(under('activated')))).toEqual(['alarmActivated 123 disarmAlarms']);
+  expect(diagnosed(everywhere(under('snapshotFailed')))[0]?.cause).toBe('All 3 nodes report: it hurts.');
+});
+
+it('names a blocked client port, unless nobody finds it blocked', () => {
+  const probes = (state: 'ok' | 'dropped') => ({
+    consoleProbes: [1, 2, 3].map((memberSlot) => ({ memberSlot, state: memberSlot === 2 ? state : ('ok' as const) })),
+  });
+  expect(diagnosed({}, probes('dropped'))).toMatchObject([
+    { kind: 'portBlocked', nextStep: 'Open port 2379 in the firewall of host-2.' },
+  ]);
+  const nodes = [{ nodeId: nodeIdOf(2), state: 'active' as const, droppedMessages: 1, failure: null }];
+  const faults = [{ ...faultExample([]), kind: 'cutClients' as const, nodes }];
+  expect(inShort({}, { ...probes('dropped'), faults })).toEqual(['injectedFault 2 healFaults']);
+  const command = { ...faultExample([]), kind: 'command' as const, nodes: [] };
+  expect(inShort({}, { ...probes('dropped'), faults: [command] }).join()).toContain('portBlocked 2');
+  expect(diagnosed({}, probes('ok'))).toEqual([]);
+});
+
+it('names a slow disk with its figure', () => {
+  const observations = new Map(observedExample({ voters: 3 }).observations);
+  observations.set(nodeIdOf(2), { ...observations.get(nodeIdOf(2))!, slowSyncMs: 312 });
+  expect(diagnosed({}, { observations })[0]?.cause).toBe(
+    'node-2 on host-2 has a slow disk: the median sync takes 310 ms.',
+  );
+});
+
+it('puts expired certificates first, and those that expire soon last', () => {
+  const ending = (expireAtUnixMs: number) => ({
+    change: { 1: { sample: { certificates: { digest: '', expireAtUnixMs } } }, 3: { ageMs: 9000 } },
+  });
+  expect(inShort(ending(NOW - 1))).toEqual(['certificatesExpired 1 rotateCertificates', 'notReporting 3 showHost']);
+  expect(inShort(ending(NOW + 1))).toEqual(['notReporting 3 showHost', 'certificatesExpiring  rotateCertificates']);
+});
+
+it.each([
+  [2, []],
+  [3, ['unwatchPorts']],
+])('advises on a failing port of node 2 with a cut of clients at node %i', (slot, remedies) => {
+  const nodes = [{ nodeId: nodeIdOf(slot), state: 'active' as const, droppedMessages: 1, failure: null }];
+  const status = clusterStatusOf({
+    ...observedExample({ voters: 3 }),
+    consoleProbes: [1, 2, 3].map((memberSlot) => ({ memberSlot, state: memberSlot === 2 ? 'unanswered' : 'ok' })),
+    faults: [{ ...faultExample([]), kind: 'cutClients', nodes }],
+  });
+  const kinds = remediesForClients(clientsOf(status), status).map(({ kind }) => kind);
+  expect(kinds.filter((kind) => kind !== 'readRunbook')).toEqual(remedies);
+  expect(diagnosesOf(status).find(({ kind }) => kind === 'clientsFail')?.nextStep).toMatch(
+    slot === 2 ? /^Heal/ : /^Find/,
+  );
+});

@@ -1,0 +1,66 @@
+/** Nodes of two generations count ballots and configurations apart, so their claims must not be mixed. Pure. */
+
+import { hasServed } from '../../../../cluster-node/contract/generation.ts';
+import type { NodeSample } from '../../../../cluster-node/contract/sample.ts';
+import { type Advice, advice } from '../../state/failures/pure/advice.ts';
+import type { NodeObservation, ObservedCluster } from './observed-cluster.ts';
+
+interface ServedBeginning {
+  readonly generation: number;
+  readonly hasServed: boolean;
+  readonly seed: { readonly slot: number };
+}
+
+const ownOf = ({ cluster }: ObservedCluster) => cluster.generation?.number ?? 1;
+
+function newestOf(observed: ObservedCluster): number {
+  const { members, observations } = observed;
+  return Math.max(ownOf(observed), ...members.map(({ nodeId }) => observations.get(nodeId)?.sample?.generation ?? 1));
+}
+
+/** The number of the newest generation that is known to have served. `samples`: those of the members. */
+export function newestServed(
+  { beginnings = [] }: { readonly beginnings?: readonly ServedBeginning[] | undefined },
+  samples: readonly Pick<NodeSample, 'generation' | 'hasServed' | 'decidedUpTo'>[],
+): number {
+  const serving = samples.filter((sample) => {
+    const own = beginnings.find(({ generation }) => generation === sample.generation);
+    // A node of an earlier release does not say so itself.
+    return sample.hasServed ?? (own !== undefined && hasServed(sample.decidedUpTo, own.seed));
+  });
+  return Math.max(
+    1,
+    ...[...beginnings.filter((one) => one.hasServed), ...serving].map(({ generation = 1 }) => generation),
+  );
+}
+
+/** A node of an earlier generation counts as one that does not answer. */
+export function inNewestGeneration(observed: ObservedCluster): ObservedCluster {
+  const newest = newestOf(observed);
+  if (newest === 1) return observed;
+  const observations = new Map<string, NodeObservation>();
+  for (const { nodeId } of observed.members) {
+    const seen = observed.observations.get(nodeId);
+    if (seen === undefined) continue;
+    const isCurrent = seen.sample === null || (seen.sample.generation ?? 1) === newest;
+    observations.set(nodeId, isCurrent ? seen : { ...seen, sample: null, answeredPid: null });
+  }
+  return { ...observed, observations };
+}
+
+/** Empty if this console knows the generation that the nodes are in. */
+export function sayLaterGeneration(observed: ObservedCluster): Advice[] {
+  const newest = newestOf(observed);
+  const member = observed.members.find(
+    ({ nodeId }) => observed.observations.get(nodeId)?.sample?.generation === newest,
+  );
+  if (newest === ownOf(observed) || member === undefined) return [];
+  const host = observed.hosts.get(member.hostId)?.name;
+  const text = `Another console has recovered or restored ${observed.cluster.name}. Take it over again.`;
+  return [advice(text, { kind: 'adoptCluster', host })];
+}
+
+/** Follows the name of a former member that another console has given a generation of its own. */
+export function sayRival(cluster: string): string {
+  return `was not stopped: another console has recovered ${cluster} there too, so two clusters may acknowledge writes`;
+}

@@ -1,0 +1,42 @@
+import { expect, it } from 'vitest';
+import { type KeysState, unfinishedKeys } from '../../state/certificates/pure/keys-state.ts';
+import { remediesOf } from '../../state/failures/pure/advice.ts';
+import { NOW, observedExample } from './observed-example.ts';
+import { clusterView } from './views.ts';
+
+it.for([
+  [true, ['rotateCertificates']],
+  [false, ['rotateCertificates', 'removeNode']],
+] as const)('has a way out for a node that was left out (its host reports: %s)', ([fresh, kinds]) => {
+  const keys = { authorityKey: 'copied', replacement: null, leftOut: ['n-00000003'] } as const;
+  const members = [{ nodeId: 'n-00000003', name: 'node-3', fresh }];
+  const { remedies = [] } = remediesOf(unfinishedKeys({ cluster: { name: 'orders' }, keys, members }));
+  expect(remedies.map(({ kind }) => kind)).toEqual(kinds);
+});
+
+function viewWith(trustsSinceUnixMs: number | undefined, more: Partial<KeysState> = {}) {
+  const certificates = { digest: '', expireAtUnixMs: 2 * NOW, trustsSinceUnixMs };
+  return clusterView({
+    ...observedExample({ voters: 3, change: { 2: { sample: { certificates } } } }),
+    keys: { authorityKey: 'onlyHere', replacement: null, leftOut: [], newestSinceUnixMs: NOW, ...more },
+    consoleProbes: [{ memberSlot: 2, state: 'untrusted' }],
+  });
+}
+
+it('tells a console that another one has replaced the authority, and does not blame the ports', () => {
+  expect(viewWith(NOW + 1000)).toMatchObject({
+    health: { level: 'ok' },
+    keys: { authorityKey: 'missing' },
+    remedies: [{ kind: 'adoptCluster', host: 'host-2' }],
+  });
+});
+
+it.for([
+  ['a node still trusts its CA', NOW, {}],
+  ['a node was left out of a replacement', NOW - 1000, {}],
+  ['a node is of an earlier release', undefined, {}],
+  ['it replaces the CA itself', NOW + 1000, { ifAbandoned: 'newAuthority' }],
+] as const)('does not take a console to be behind if %s', ([, since, more]) => {
+  const view = viewWith(since, more);
+  expect(view).toMatchObject({ health: { level: 'warn' }, keys: { authorityKey: 'onlyHere' }, unfinished: [] });
+});

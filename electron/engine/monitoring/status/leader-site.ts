@@ -1,0 +1,64 @@
+/** Says whether the leader is in the preferred site, and if not, why. Pure. */
+import type { SiteObstacle } from '../../../../cluster-node/contract/leader-site.ts';
+import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
+import { type Labelled, labelOf } from '../../../contract/labels.ts';
+import type { LeaderSiteView } from '../../../contract/survival.ts';
+import { type Advice, advice, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
+import type { ClusterStatus } from './cluster-status.ts';
+import type { MemberStatus } from './member-status.ts';
+
+export function isInLeaderSite({ cluster, hosts }: ClusterStatus, { hostId }: MemberStatus): boolean {
+  const site = cluster.settings?.leaderSite;
+  return site !== undefined && labelOf(hosts.get(hostId) ?? {}, 'site') === site;
+}
+
+/** A sentence if none of the hosts is in the site. */
+export function emptySite(site: string | undefined, hosts: readonly Labelled[]): string[] {
+  if (site === undefined || hosts.some((host) => labelOf(host, 'site') === site)) return [];
+  return [`The leader should be in site ${site}, but no host of the cluster has the label site=${site}.`];
+}
+
+/** undefined: no site is preferred. */
+export function leaderSiteOf(status: ClusterStatus): LeaderSiteView | undefined {
+  const { cluster, members, hosts } = status;
+  const site = cluster.settings?.leaderSite;
+  if (site === undefined) return undefined;
+  const leader = members.find(({ memberSlot }) => memberSlot === status.leader?.memberSlot);
+  const isThere = leader === undefined ? null : isInLeaderSite(status, leader);
+  const where = leader
+    ? `${leader.name} leads ${isThere ? 'in' : 'outside'} the preferred site ${site}.`
+    : `Site ${site} is preferred, and no leader is known.`;
+  const [reason] = [
+    ...emptySite(
+      site,
+      members.map(({ hostId }) => hosts.get(hostId) ?? {}),
+    ),
+    ...notApplied(status, site),
+    ...(leader?.sample?.leaderSite?.obstacle ? [sayObstacle(leader.sample.leaderSite.obstacle)] : []),
+  ];
+  if (reason === undefined) return { site, isThere, text: where };
+  return { site, isThere, text: `${where} ${textOf(reason)}`, ...remediesOf([reason]) };
+}
+
+/** Nodes read the site and their own label from their configuration. */
+function notApplied(status: ClusterStatus, site: string): Advice[] {
+  const names = status.members
+    .filter((member) => {
+      const told = member.sample?.leaderSite;
+      return member.sample !== null && (told?.site !== site || told.isInSite !== isInLeaderSite(status, member));
+    })
+    .map(({ name }) => name);
+  if (names.length === 0) return [];
+  const text = `The site or the labels have changed for ${listed(names)}: apply the plan.`;
+  return [advice(text, { kind: 'applyPlan', cluster: status.cluster.name })];
+}
+
+function sayObstacle(obstacle: SiteObstacle): string {
+  if (obstacle.kind === 'unsteady')
+    return `It hands over once all links have been steady for ${formatDuration(obstacle.needsCalmMs)}.`;
+  return {
+    chosen: 'An operator moved leadership there, so it stays until it is moved again.',
+    held: 'It stays while an operation, a drill or an injected fault is under way.',
+    noCandidate: 'No node of that site can take over: each is away, behind, slow or partly cut off.',
+  }[obstacle.kind];
+}

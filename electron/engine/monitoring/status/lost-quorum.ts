@@ -1,0 +1,59 @@
+/** Whether a cluster may have lost its quorum for good, and what to do then. Pure. */
+
+import { type Advice, advice } from '../../state/failures/pure/advice.ts';
+import { type ClusterStatus, isServing } from './cluster-status.ts';
+import type { MemberStatus } from './member-status.ts';
+import { unfinishedGeneration } from './unfinished-order.ts';
+
+/** True for a voter that was installed, and whose host reports without it. */
+export function isMissing({ cluster, hosts, vouchedFor }: ClusterStatus, member: MemberStatus): boolean {
+  const { fresh, standing, memberSlot, hostId, nodeId } = member;
+  if (fresh || standing !== 'voter' || cluster.lifecycle !== 'provisioned' || vouchedFor.includes(memberSlot))
+    return false;
+  return hosts.get(hostId)?.foundNodeIds?.includes(nodeId) === false;
+}
+
+/** True if an apply cannot start the node, because it brings the node no data. */
+export function lacksItsData(status: ClusterStatus, member: MemberStatus): boolean {
+  const { moving, sample, service } = member;
+  if (moving || unfinishedGeneration(status.cluster) !== null) return false;
+  return isMissing(status, member) || (sample === null && service?.exitReason === 'dataRefused');
+}
+
+/**
+ * True if a host still reports, and starting nodes or healing faults cannot bring the quorum back. Only the operator
+ * knows whether the other hosts will return.
+ */
+export function hasLostMajority(status: ClusterStatus): boolean {
+  const { members, hosts, voters, quorumSize, cluster, leader } = status;
+  const serving = isServing(status);
+  if (serving === true || (serving === null && leader !== null)) return false;
+  if (cluster.lifecycle === 'provisioning' || cluster.lifecycle === 'destroying') return false;
+  // Its nodes are kept from starting on purpose.
+  const isFenced = cluster.order !== undefined && unfinishedGeneration(cluster) !== null;
+  const alarms = members.flatMap(({ sample }) => sample?.activeAlarms ?? []);
+  const isLost = ({ memberSlot, fresh, hostId, service, sample, disabledBy }: MemberStatus) => {
+    if (!fresh) return Boolean(hosts.get(hostId)?.failure);
+    // It runs without its data, and the others refuse it.
+    if (alarms.some((alarm) => alarm.kind === 'peerDisk' && alarm.memberSlot === memberSlot)) return true;
+    const isDown = service?.state === 'failed' || (sample === null && service?.exitReason !== undefined);
+    return disabledBy.length === 0 && isDown && !isFenced;
+  };
+  const lost = members.filter((member) => member.standing === 'voter' && (isLost(member) || isMissing(status, member)));
+  return (
+    members.some((member) => member.fresh || isMissing(status, member)) && voters.length - lost.length < quorumSize
+  );
+}
+
+/** Advice to recover, or to save what the most advanced node knows. null: no node answers, or a quorum does. */
+export function wayWithoutQuorum({ members, quorumSize, cluster: { name: cluster } }: ClusterStatus): Advice | null {
+  const answering = members.filter(({ sample }) => sample !== null);
+  const decided = ({ sample }: MemberStatus) => sample?.decidedUpTo ?? 0;
+  const [furthest] = answering.toSorted((one, other) => decided(other) - decided(one));
+  if (furthest === undefined || answering.length >= quorumSize) return null;
+  return advice(
+    `If the other nodes are gone for good, recover ${cluster} from the disks that are left. A backup of what ${furthest.name} knows needs no quorum.`,
+    { kind: 'recoverCluster', cluster },
+    { kind: 'backUpFromNode', cluster, node: furthest.name },
+  );
+}

@@ -1,0 +1,35 @@
+/** Which node of a cluster is in maintenance. Its host may be down, so any node's word counts. Pure. */
+import { formatDuration, roughly } from '../../../../cluster-node/contract/wording.ts';
+import type { Caution } from '../../../contract/diagnoses.ts';
+import type { ClusterView } from '../../../contract/model.ts';
+import type { ClusterStatus } from './cluster-status.ts';
+
+export function maintenanceOf({ members }: ClusterStatus): ClusterView['maintenance'] {
+  for (const { sample, observation } of members) {
+    const turn = sample?.maintenance;
+    const holder = members.find(({ nodeId }) => nodeId === turn?.nodeId);
+    if (turn && holder && observation)
+      return {
+        nodeId: holder.nodeId,
+        hostId: holder.hostId,
+        untilUnixMs: observation.observedAtUnixMs + turn.remainingMs,
+      };
+  }
+  return undefined;
+}
+
+export function maintenanceCautions(status: ClusterStatus): Caution[] {
+  const held = maintenanceOf(status);
+  if (held === undefined) return [];
+  const host = status.hosts.get(held.hostId)?.name ?? held.hostId;
+  const left = formatDuration(roughly(Math.max(1000, held.untilUnixMs - status.nowUnixMs)));
+  return [
+    {
+      kind: 'maintenance',
+      nodeIds: [held.nodeId],
+      cause: `${host} is in maintenance for up to ${left} more: it may go down without an incident or alert.`,
+      nextStep: 'End the maintenance when the work is done.',
+      remedies: [{ kind: 'endMaintenance', host }],
+    },
+  ];
+}

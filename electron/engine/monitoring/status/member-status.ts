@@ -1,0 +1,88 @@
+/** What the console knows of one member now. */
+import type { NodeSample, ServiceState } from '../../../../cluster-node/contract/sample.ts';
+import { silenceLimitMs } from '../../../../cluster-node/judgement/evidence.ts';
+import type { FaultView, NodeView } from '../../../contract/model.ts';
+import {
+  FRESH_MS,
+  holdingFaults,
+  type MemberDesired,
+  type NodeObservation,
+  type ObservedCluster,
+} from './observed-cluster.ts';
+
+export type Standing = NodeView['standing'];
+
+export interface MemberStatus extends MemberDesired {
+  readonly standing: Standing;
+  /** The last observation, even if it is old. */
+  readonly observation: NodeObservation | null;
+  /** Observed within `FRESH_MS`. */
+  readonly fresh: boolean;
+  /** Service state and sample. null: too old. */
+  readonly service: ServiceState | null;
+  readonly sample: NodeSample | null;
+  /** true: the process answers. false: it does not. null: unknown, because there is no recent sample from its host. */
+  readonly alive: boolean | null;
+  /** The fault that pauses the node. null: no such fault is known. */
+  readonly pausedBy: FaultView | null;
+  /** Faults that end its process or keep it from writing its log. */
+  readonly disabledBy: readonly FaultView[];
+  /** It does not vote because a write to its disk does not end. `votes` is then false in `sample`. */
+  readonly isDiskHanging: boolean;
+}
+
+export function memberStatus(member: MemberDesired, observed: ObservedCluster, standing: Standing): MemberStatus {
+  const observation = observed.observations.get(member.nodeId) ?? null;
+  const fresh = observation !== null && observed.nowUnixMs - observation.observedAtUnixMs <= FRESH_MS;
+  const service = fresh ? observation.service : null;
+  const heard = fresh ? observation.sample : null;
+  const faults = faultsHeldBy(member.nodeId, observed);
+  const disabledBy = faults.filter(({ disables }) => disables !== undefined);
+  const pause = faults.find(({ pausesNodes }) => pausesNodes) ?? null;
+  // The last sample may be older than a pause that the host has confirmed. A later one ends the fault in the ledger.
+  const isConfirmed = pause?.nodes.some(({ nodeId, state }) => nodeId === member.nodeId && state === 'active');
+  const pausedBy = heard === null || isConfirmed ? pause : null;
+  const said = pausedBy === null ? heard : null;
+  // Writes also wait for a full disk, but then the node says so itself.
+  const isDiskHanging = said !== null && said.votes && observation?.isDiskHanging === true;
+  const sample = isDiskHanging ? { ...said, votes: false } : said;
+  return {
+    ...member,
+    standing,
+    observation,
+    fresh,
+    service,
+    sample,
+    alive: fresh ? sample !== null : null,
+    pausedBy,
+    disabledBy,
+    isDiskHanging,
+  };
+}
+
+function faultsHeldBy(nodeId: string, { faults }: ObservedCluster): FaultView[] {
+  return holdingFaults(faults).filter(({ nodes }) =>
+    nodes.some((node) => node.nodeId === nodeId && ['active', 'unknown'].includes(node.state)),
+  );
+}
+
+/** True if no messages arrive from this peer, for any reason. */
+export function isSilentPeer(
+  { heardMsAgo }: NodeSample['peers'][number],
+  { electionTimeoutMs }: Pick<ObservedCluster['cluster'], 'electionTimeoutMs'>,
+): boolean {
+  return heardMsAgo === null || heardMsAgo > silenceLimitMs(electionTimeoutMs);
+}
+
+/** True if the node answers and votes. */
+export function votes({ sample, disabledBy }: MemberStatus): boolean {
+  if (disabledBy.some(({ disables }) => disables === 'votes')) return false;
+  return sample?.votes ?? false;
+}
+
+/** True if the process is running and has answered before, but no longer does. It may be frozen or overloaded. */
+export function isSilent({ service, sample, observation, pausedBy }: MemberStatus): boolean {
+  return (
+    pausedBy === null && service?.state === 'running' && sample === null && observation?.answeredPid === service.pid
+  );
+}

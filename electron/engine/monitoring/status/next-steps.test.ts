@@ -1,0 +1,110 @@
+import { expect, it } from 'vitest';
+import type { Alarm } from '../../../../cluster-node/contract/alarms.ts';
+import { remediesOf } from '../../state/failures/pure/advice.ts';
+import { clusterStatusOf } from './cluster-status.ts';
+import { nextStepsOf } from './next-steps.ts';
+import type { ObservedCluster } from './observed-cluster.ts';
+import { type Change, faultExample, NOW, nodeIdOf, observedExample } from './observed-example.ts';
+import { clusterView } from './views.ts';
+
+function stepsWith(second: Change, also: Partial<ObservedCluster> = {}): string[] {
+  const status = clusterStatusOf({ ...observedExample({ voters: 3, change: { 2: second } }), ...also });
+  const { remedies = [] } = remediesOf(nextStepsOf(status));
+  return remedies.map(({ kind, node, runbook }) => [kind, node ?? runbook].join(' ').trim());
+}
+
+const stopped = { service: { state: 'stopped' }, sample: false } as const;
+const under = (alarm: Omit<Alarm, 'text'>) => ({ sample: { activeAlarms: [{ ...alarm, text: '' }] } });
+
+it('advises nothing for a healthy cluster', () => {
+  expect(stepsWith({})).toEqual([]);
+});
+
+it('starts a stopped node, but heals the fault that holds one down', () => {
+  expect(stepsWith(stopped)).toEqual(['startNode node-2']);
+  const nodes = [{ nodeId: nodeIdOf(2), state: 'active', droppedMessages: null, failure: null } as const];
+  const fault = { ...faultExample([]), disables: 'process', nodes } as const;
+  expect(stepsWith(stopped, { faults: [fault] })).toEqual(['healFaults']);
+  expect(stepsWith(stopped, { faults: [{ ...fault, state: 'expired' }] })).toEqual(['startNode node-2']);
+});
+
+it.for([
+  ['dataRefused', ['showLog node-2', 'replaceNode node-2']],
+  ['keyUnreadable', ['applyPlan']],
+  ['diskReadOnly', ['readRunbook disk-or-host-dead']],
+  ['diskFull', ['readRunbook disk-full']],
+  [undefined, ['startNode node-2']],
+] as const)('follows the exit %s', ([exitReason, steps]) => {
+  expect(stepsWith({ service: { state: 'failed', exitReason }, sample: false })).toEqual(steps);
+});
+
+it('finishes an interrupted restore instead of starting a node on the data that it replaces', () => {
+  const { cluster } = observedExample({ voters: 3 });
+  const after = (hasServed: boolean) => {
+    const beginnings = [{ kind: 'restore', beganAtUnixMs: NOW, hasServed } as const];
+    return stepsWith(stopped, { cluster: { ...cluster, lifecycle: 'incomplete', beginnings } });
+  };
+  expect([after(false), after(true)]).toEqual([['applyPlan'], ['startNode node-2']]);
+});
+
+it('repairs nothing of a cluster that is half destroyed', () => {
+  const { cluster } = observedExample({ voters: 3 });
+  expect(stepsWith(stopped, { cluster: { ...cluster, lifecycle: 'destroying' } })).toEqual([]);
+});
+
+it('neither starts nor replaces a node whose data are half moved', () => {
+  const members = observedExample({ voters: 3 }).members.map((member) => ({ ...member, moving: { to: '/srv' } }));
+  const refusing = { service: { state: 'failed', exitReason: 'dataRefused' }, sample: false } as const;
+  expect([stepsWith(stopped, { members }), stepsWith(refusing, { members })]).toEqual([['applyPlan'], ['applyPlan']]);
+});
+
+it('replaces the member that an alarm is about, not the one that raises it', () => {
+  expect(stepsWith(under({ kind: 'peerDisk', memberSlot: 3 }))).toEqual(['replaceNode node-3']);
+});
+
+it('has a node whose log differs saved before anything is replaced', () => {
+  const steps = (alarm: Parameters<typeof under>[0]) => stepsWith(under(alarm)).join();
+  expect(steps({ kind: 'peerLog', memberSlot: 3 })).toMatch(/replaceNode node-3.*readRunbook/);
+  for (const kind of ['logDiffers', 'logsSplit', 'peerLogDiffers'] as const)
+    expect(steps({ kind })).toBe('readRunbook replicas-differ');
+});
+
+it('raises the quota only if there is one', () => {
+  const cluster = { ...observedExample({ voters: 3 }).cluster, settings: { quotaBytes: 1 << 26 } };
+  const short = under({ kind: 'memoryShort' });
+  expect(stepsWith(short)).toEqual(['readRunbook quota-reached']);
+  expect(stepsWith(short, { cluster })).toEqual(['raiseQuota', 'applyPlan', 'readRunbook quota-reached']);
+});
+
+it('replaces certificates once they have expired', () => {
+  expect(stepsWith({}, { certificatesExpireAtUnixMs: NOW + 1 })).toEqual([]);
+  expect(stepsWith({}, { certificatesExpireAtUnixMs: NOW })).toEqual(['rotateCertificates']);
+});
+
+it.for([
+  [
+    'portUnavailable',
+    { code: 'EADDRINUSE', address: '10.0.0.2:2379' },
+    /stop the process that listens on 10.0.0.2:2379/,
+  ],
+  ['portUnavailable', { code: 'ENOTFOUND', address: 'db2.lan' }, /name db2.lan resolve/],
+  ['diskFailed', { code: 'EFBIG' }, /LimitFSIZE/],
+  ['accessDenied', { code: 'EACCES', path: '/data' }, /\/data .*chown/],
+] as const)('shows a crash loop as a failure, with its error: %s %j', ([exitReason, systemError, step]) => {
+  const service = { state: 'restarting', restarts: 5, exitReason, systemError } as const;
+  const { nodes, diagnoses } = clusterView(observedExample({ voters: 3, change: { 2: { service, sample: false } } }));
+  expect(nodes[1]?.condition).toBe('failed');
+  expect(diagnoses?.[0]?.cause).toContain(systemError.code);
+  expect(diagnoses?.[0]?.nextStep).toMatch(step);
+});
+
+it('blames no firewall for a node that cannot resolve its peers', () => {
+  const { sample } = under({
+    kind: 'nameUnresolved',
+    memberSlot: 1,
+    systemError: { code: 'ENOTFOUND', address: 'db1.lan' },
+  });
+  const change = { 2: { sample: { ...sample, quorumConnected: false, believedLeader: 0 } } };
+  const { diagnoses } = clusterView(observedExample({ voters: 3, change }));
+  expect(diagnoses?.find(({ kind }) => kind === 'cutOff')?.nextStep).toMatch(/name db1.lan resolve/);
+});

@@ -1,0 +1,229 @@
+/** What mends each trouble that the observations show. Failures and views take their advice from here, so it follows from the cause. Pure. */
+import type { Alarm, AlarmKind } from '../../../../cluster-node/contract/alarms.ts';
+import type { ExitReason } from '../../../../cluster-node/contract/exit-codes.ts';
+import type { Runbook } from '../../../../cluster-node/contract/runbooks.ts';
+import { wayToRenew } from '../../../contract/certificates.ts';
+import type { FailureKind } from '../../../contract/failure-kinds.ts';
+import type { Remedy } from '../../../contract/remedies.ts';
+import { type Advice, advice, textOf } from '../../state/failures/pure/advice.ts';
+import type { ClusterStatus } from './cluster-status.ts';
+import { hasLostMajority, isMissing } from './lost-quorum.ts';
+import type { MemberStatus } from './member-status.ts';
+import { isObstacle } from './observed-cluster.ts';
+import { type Refusing, wayOut } from './refused-data.ts';
+import { adviceOnError } from './system-errors.ts';
+import { sayUnfinishedReseed, unfinishedGeneration, unfinishedReseed } from './unfinished-order.ts';
+import { waysBack } from './ways-back.ts';
+
+/** These say nothing against the host's power or network. */
+const LOGIN_FAILURES: ReadonlySet<string> = new Set<FailureKind>([
+  'authFailed',
+  'keyFileUnreadable',
+  'passphraseNeeded',
+  'hostKeyUnknown',
+  'hostKeyChanged',
+  'hostKeyRevoked',
+  'badConfiguration',
+  'noSshClient',
+]);
+
+const runbook = (name: Runbook): Remedy => ({ kind: 'readRunbook', runbook: name });
+const replace = ({ cluster, node, host }: Refusing): Remedy => ({ kind: 'replaceNode', cluster, node, host });
+
+const freeSpace = ({ node, host }: Refusing) =>
+  advice(`Free some space on ${host}; ${node} goes on by itself.`, runbook('disk-full'));
+const raiseLimit = ({ node, host }: Refusing) =>
+  `Raise the limit on open files for ${node} on ${host}; it goes on by itself.`;
+const writeFiles = ({ cluster, node }: Refusing) =>
+  advice(`Apply the plan, which writes the configuration and keys of ${node} again.`, { kind: 'applyPlan', cluster });
+
+const saveAndReplace = ({ node }: Refusing) =>
+  advice(
+    `Back up what ${node} knows, which may be the only copy of acknowledged writes. Then replace it.`,
+    runbook('replicas-differ'),
+  );
+
+function mendDisk(names: Refusing, { members }: ClusterStatus): Advice {
+  const cause = `The disk of ${names.node} on ${names.host} has lost writes that it had confirmed, or holds an older copy of its data: check the drive's write cache`;
+  // The quorum needs this node for as long as another is out.
+  const isNeeded = members.some(({ sample }) => sample?.activeAlarms.some(({ kind }) => kind === 'logDiffers'));
+  return isNeeded
+    ? advice(`${cause}, and replace this node last.`, runbook('replicas-differ'))
+    : advice(`${cause}, and replace the node.`, replace(names), runbook('replicas-differ'));
+}
+
+const recover = ({ cluster, node }: Refusing) =>
+  advice(
+    `The end of the log of ${node} says what is wrong with its data. Only a quorum can replace a node: if too few can be brought back, recover the cluster.`,
+    { kind: 'showLog', cluster, node },
+    { kind: 'recoverCluster', cluster },
+  );
+
+export function adviceWhileMissing(status: ClusterStatus, member: MemberStatus): Advice {
+  const names = namesOf(status, member);
+  const mount = `If a disk of ${names.host} is not mounted, mount it.`;
+  return hasLostMajority(status)
+    ? advice(`${mount} Otherwise recover the cluster.`, { kind: 'recoverCluster', cluster: names.cluster })
+    : advice(`${mount} Otherwise replace ${names.node}.`, replace(names));
+}
+
+const afterExit: Readonly<Partial<Record<ExitReason, (names: Refusing, status: ClusterStatus) => Advice>>> = {
+  dataRefused: (names, status) => (hasLostMajority(status) ? recover(names) : wayOut(names)),
+  superseded: ({ cluster, node }) =>
+    advice(`Apply the plan, which gives ${node} the present data and sets its own aside.`, {
+      kind: 'applyPlan',
+      cluster,
+    }),
+  badConfig: writeFiles,
+  keyUnreadable: writeFiles,
+  outOfMemory: (names) =>
+    advice(`See what holds the memory of ${names.host}, and free or add some; ${names.node} comes back by itself.`, {
+      kind: 'showHost',
+      ...names,
+    }),
+  diskFull: freeSpace,
+  outOfDescriptors: raiseLimit,
+  portUnavailable: ({ cluster, node, host }) =>
+    advice(`Free the port on ${host} that the log of ${node} names; it comes back by itself.`, {
+      kind: 'showLog',
+      cluster,
+      node,
+    }),
+  diskStoodDown: (names) =>
+    advice(
+      `Look at the disk of ${names.node}. Start the node if the disk is well, otherwise replace it.`,
+      { kind: 'startNode', cluster: names.cluster, node: names.node },
+      runbook('disk-or-host-dead'),
+    ),
+};
+
+/** The names are those of the member that the alarm is about. */
+const underAlarm: Readonly<Partial<Record<AlarmKind, (names: Refusing, status: ClusterStatus) => Advice>>> = {
+  diskFull: freeSpace,
+  outOfDescriptors: raiseLimit,
+  memoryShort: ({ cluster }, status) =>
+    status.cluster.settings?.quotaBytes === undefined
+      ? advice('Delete keys and compact the history, or give the hosts more memory.', runbook('quota-reached'))
+      : advice(
+          'Raise the quota and apply the plan, or delete keys and compact the history.',
+          { kind: 'raiseQuota', cluster },
+          { kind: 'applyPlan', cluster },
+          runbook('quota-reached'),
+        ),
+  activated: ({ cluster }) =>
+    advice(
+      'Disarm the alarm that a client has activated.',
+      { kind: 'disarmAlarms', cluster },
+      runbook('quota-reached'),
+    ),
+  peerDisk: (names) => advice(`${names.node} has lost its data: replace it.`, replace(names)),
+  peerLog: mendDisk,
+  logDiffers: saveAndReplace,
+  peerLogDiffers: saveAndReplace,
+  logsSplit: () =>
+    advice(
+      'Start the nodes that are down, so that a majority takes a side. If none does, back up each side and restore the one to keep.',
+      runbook('replicas-differ'),
+    ),
+  peerRelease: ({ cluster, node }) => advice(`Apply the plan, which upgrades ${node}.`, { kind: 'applyPlan', cluster }),
+};
+
+/** For a node that does not run. null: nothing is known to help. */
+export function adviceWhileDown(
+  status: ClusterStatus,
+  member: MemberStatus,
+  exit: ExitReason | undefined,
+): Advice | null {
+  const names = namesOf(status, member);
+  // It refuses its data while they are renamed, but nothing is lost.
+  if (member.moving)
+    return advice(`Apply the plan, which starts ${names.node} where its data are whole.`, {
+      kind: 'applyPlan',
+      cluster: names.cluster,
+    });
+  const systemError = member.service?.exitReason === exit ? member.service?.systemError : undefined;
+  const ofExit =
+    adviceOnError(names, { exitReason: exit, systemError }) ?? (exit && afterExit[exit]?.(names, status)) ?? null;
+  if (exit !== 'dataRefused' && exit !== 'superseded' && ofExit !== null) return ofExit;
+  // Continuing brings the node its data, and abandoning takes its fence away.
+  const isAbandoned = unfinishedReseed(status.cluster)?.stage === 'abandoned' && exit === 'superseded';
+  return (isAbandoned ? sayUnfinishedReseed : unfinishedGeneration)(status.cluster) ?? ofExit;
+}
+
+function namesOf(status: ClusterStatus, { name, hostId }: MemberStatus): Refusing {
+  return { cluster: status.cluster.name, node: name, host: status.hosts.get(hostId)?.name ?? hostId };
+}
+
+/** In the order in which to try them. Empty: no cause is known. */
+export function nextStepsOf(status: ClusterStatus): Advice[] {
+  const { cluster, certificatesExpireAtUnixMs, nowUnixMs } = status;
+  // Its nodes are stopped and emptied on purpose, and no repair brings them back.
+  if (cluster.lifecycle === 'destroying') return [];
+  const undone = waysBack(status).map((remedy) =>
+    advice(remedy.kind === 'startNode' ? `Start ${remedy.node}.` : 'Heal the injected faults.', remedy),
+  );
+  const expired =
+    (certificatesExpireAtUnixMs ?? Number.POSITIVE_INFINITY) <= nowUnixMs
+      ? [advice('Replace the certificates, which have expired.', wayToRenew(cluster.name, status.keys))]
+      : [];
+  // A node cannot tell an injected fault from a real one.
+  const troubled = status.members.filter(({ disabledBy }) => disabledBy.length === 0);
+  const all = [...undone, ...expired, ...troubled.flatMap((member) => stepsFor(member, status))];
+  return [...new Map(all.map((one) => [textOf(one), one])).values()];
+}
+
+function stepsFor(member: MemberStatus, status: ClusterStatus): Advice[] {
+  const { service, sample } = member;
+  if (isMissing(status, member)) return [adviceWhileMissing(status, member)];
+  const exit =
+    service === null || service.state === 'running' ? null : adviceWhileDown(status, member, service.exitReason);
+  if (exit !== null) return [exit];
+  if (service?.state === 'failed')
+    return [advice(`Start ${member.name}.`, { kind: 'startNode', cluster: status.cluster.name, node: member.name })];
+  return (sample?.activeAlarms ?? []).flatMap((alarm) => adviceUnder(status, member, alarm) ?? []);
+}
+
+/** For an alarm that `member` raises. null: its own text is all that is known. */
+export function adviceUnder(
+  status: ClusterStatus,
+  member: MemberStatus,
+  { kind, memberSlot = member.memberSlot, systemError }: Alarm,
+): Advice | null {
+  const about = status.members.find((one) => one.memberSlot === memberSlot);
+  return (
+    adviceOnError(namesOf(status, member), { systemError }) ??
+    (about && underAlarm[kind]?.(namesOf(status, about), status)) ??
+    null
+  );
+}
+
+/** For a node that is cut off. null: no name is at fault, so network and firewalls are to be checked. */
+export function adviceWhileCutOff(status: ClusterStatus, member: MemberStatus): Advice | null {
+  const steps = status.members.flatMap((one) =>
+    (one.sample?.activeAlarms ?? [])
+      .filter(
+        ({ kind, memberSlot }) => kind === 'nameUnresolved' && (one === member || memberSlot === member.memberSlot),
+      )
+      .flatMap((alarm) => adviceUnder(status, one, alarm) ?? []),
+  );
+  return steps[0] ?? null;
+}
+
+/** For a node that does not report. null: its host gives no sign of life, so power and network are to be checked. */
+export function adviceWhileUnreported(status: ClusterStatus, member: MemberStatus): Advice | null {
+  const names = namesOf(status, member);
+  const showHost: Remedy = { kind: 'showHost', ...names };
+  const failure = status.hosts.get(member.hostId)?.failure;
+  // A host's failure knows no cluster.
+  const named = (remedy: Remedy) => (remedy.kind === 'applyPlan' ? { ...remedy, cluster: names.cluster } : remedy);
+  if (failure && (isObstacle(failure) || LOGIN_FAILURES.has(failure.kind)))
+    return advice(failure.nextStep, ...(failure.remedies ?? []).map(named), showHost);
+  if (!status.vouchedFor.includes(member.memberSlot) && failure?.kind !== 'refused') return null;
+  return advice(`${names.host} is on. Check its SSH server, and the way to it from this console.`, showHost);
+}
+
+/** The steps for the known causes, or else `otherwise`. */
+export function nextStepsOr(status: ClusterStatus, otherwise: Advice): Advice[] {
+  const steps = nextStepsOf(status);
+  return steps.length > 0 ? steps : [otherwise];
+}

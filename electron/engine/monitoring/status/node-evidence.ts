@@ -1,0 +1,72 @@
+/** Makes the judge's evidence of a node from the console's observation of it. */
+import { stops } from '../../../../cluster-node/contract/alarms.ts';
+import type { NodeSample } from '../../../../cluster-node/contract/sample.ts';
+import { earlierReport } from '../../../../cluster-node/judgement/client-service.ts';
+import type { Absence, NodeEvidence, NodeReport } from '../../../../cluster-node/judgement/evidence.ts';
+import { asSentence } from '../../state/failures/pure/wording.ts';
+import { isSilent, isSilentPeer, type MemberStatus, votes } from './member-status.ts';
+import { isObstacle, type ObservedCluster } from './observed-cluster.ts';
+
+/** A node that was killed this often is not just starting. */
+const LOOP_RESTARTS = 3;
+
+export function nodeEvidenceOf(member: MemberStatus, observed: ObservedCluster): NodeEvidence {
+  const { memberSlot, nodeId, name, hostId, sample, isDiskHanging } = member;
+  const absence = sample ? null : absenceOf(member, observed);
+  const failure = member.fresh ? null : observed.hosts.get(hostId)?.failure;
+  return {
+    memberSlot,
+    nodeId,
+    name,
+    hostId,
+    report: sample && reportOf(sample, member, observed),
+    absence,
+    absenceText: failure ? asSentence(failure.message) : undefined,
+    isDiskHanging,
+    slowSyncMs: sample ? member.observation?.slowSyncMs : undefined,
+    isHostBusy: member.fresh ? member.observation?.isHostBusy : undefined,
+    isDisabled: member.pausedBy !== null || member.disabledBy.length > 0,
+  };
+}
+
+function reportOf(sample: NodeSample, member: MemberStatus, { cluster }: ObservedCluster): NodeReport {
+  const slotsOf = (peers: NodeSample['peers']) => peers.map(({ memberSlot }) => memberSlot);
+  return {
+    believedLeader: sample.believedLeader,
+    leaderBallot: sample.leaderBallot,
+    reachesQuorum: sample.quorumConnected,
+    hears: slotsOf(sample.peers.filter((peer) => !isSilentPeer(peer, cluster))),
+    doubts: slotsOf(sample.peers.filter(({ connected, isDiskFull }) => !connected || isDiskFull)),
+    votes: votes(member),
+    alarms: sample.activeAlarms,
+    serving:
+      sample.serving ?? earlierReport(stops(sample.activeAlarms, 'puts'), member.observation?.writesPerSecond ?? null),
+    store: sample.store,
+    host: sample.host?.findings,
+  };
+}
+
+function absenceOf(member: MemberStatus, observed: ObservedCluster): Absence {
+  const { service } = member;
+  if (service === null) return whyUnobserved(member, observed);
+  if (service.state === 'running') {
+    if (member.pausedBy !== null) return 'frozen';
+    return !isSilent(member) ? 'starting' : observed.isConsoleSlow ? 'awaited' : 'frozen';
+  }
+  if (service.state === 'unknown') return 'unreported';
+  if (service.state === 'restarting' && member.disabledBy.length > 0) return 'stopped';
+  if (service.state === 'restarting')
+    return service.exitReason === undefined && service.restarts < LOOP_RESTARTS ? 'starting' : 'exited';
+  return service.state === 'stopped' ? 'stopped' : 'exited';
+}
+
+function whyUnobserved({ hostId, nodeId, observation, standing }: MemberStatus, observed: ObservedCluster): Absence {
+  const { failure = null, foundNodeIds } = observed.hosts.get(hostId) ?? {};
+  const isInstalled = standing === 'voter' && observed.cluster.lifecycle !== 'provisioning';
+  if (foundNodeIds?.includes(nodeId) === false) return isInstalled ? 'missing' : 'starting';
+  if (failure !== null && isObstacle(failure)) return 'unreported';
+  const mayBeLate = failure === null || failure.kind === 'silent' || failure.kind === 'timeout';
+  return (observed.isConsoleSlow && mayBeLate) || (observation === null && failure === null)
+    ? 'awaited'
+    : 'unreachable';
+}

@@ -1,0 +1,231 @@
+/** Says how many nodes work, which do not, and why. It has no figures that change every second, such as ages. */
+import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/contract/conditions.ts';
+import { faultName } from '../../../../cluster-node/contract/fault.ts';
+import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
+import { answeringUnseen } from '../../../../cluster-node/judgement/quorum.ts';
+import type { Failure } from '../../../contract/model.ts';
+import { type ClusterStatus, conditionOf } from './cluster-status.ts';
+import { quorumConnected } from './links.ts';
+import { hasLostMajority, isMissing } from './lost-quorum.ts';
+import { isSilent, type MemberStatus, votes } from './member-status.ts';
+import { holdingFaults, isObstacle } from './observed-cluster.ts';
+import { reasonOfError } from './system-errors.ts';
+import { verdictOf } from './verdict.ts';
+
+export function describeQuorum(status: ClusterStatus): string[] {
+  const { members, hosts, voters, evidence: nodes, consoleProbes: consolePaths = [] } = status;
+  if (members.some(({ fresh }) => fresh)) return [margin(status), ...indispensable(status), ...losses(status)];
+  const answering = answeringUnseen({ voters, nodes, consolePaths }).map(({ name }) => name);
+  const reads = answering.length === 0 ? [] : [`Reads through a quorum work at ${listed(answering)}.`];
+  if (members.some((member) => isMissing(status, member))) return [...losses(status), ...reads];
+  const count = new Set(members.map((member) => member.hostId)).size;
+  const obstacles = [...hosts.values()].flatMap(({ failure }) =>
+    failure && isObstacle(failure) ? sentenceOf(failure.message) : [],
+  );
+  const silence = `${count === 1 ? 'Its host has not' : `None of its ${count} hosts has`} reported in the last few seconds.`;
+  return [silence, ...reads, ...new Set(obstacles)];
+}
+
+function margin(status: ClusterStatus): string {
+  const { members, leader, voters, quorumSize } = status;
+  const working = [...status.working, ...status.vouchedFor];
+  const spare = working.length - quorumSize;
+  const need = `writes need ${quorumSize}`;
+  const nodes = `of ${voters.length} nodes`;
+  if (verdictOf(status).situation.quorum.hasQuorum === null)
+    return voters.length === 1
+      ? 'This console does not see its only node work.'
+      : `This console sees ${working.length} ${nodes} working, ${need}.`;
+  if (voters.length === 1)
+    return working.length === 0 ? 'Its only node does not work.' : 'Its only node works, and must not fail.';
+  if (working.length === 0) return `None of the ${voters.length} nodes works, ${need}.`;
+  const verb = working.length === 1 ? 'works' : 'work';
+  const voting = members.filter((member) => member.standing === 'voter' && votes(member));
+  // Several groups may be equally large, so none of them is the one that works.
+  if (spare < 0 && leader === null && voting.length > working.length)
+    return `${working.length === 1 ? 'No two' : `At most ${working.length}`} ${nodes} work together, ${need}.`;
+  if (spare < 0) return `Only ${working.length} ${nodes} ${verb}, ${need}.`;
+  return `${working.length} ${nodes} ${verb}, ${need}; tolerates ${spare}${working.length < voters.length ? ' more' : ''}.`;
+}
+
+/** In a partial partition, the node count overstates the margin: every quorum may depend on one node. */
+function indispensable({ members, working, voters, cut, quorumSize }: ClusterStatus): string[] {
+  if (working.length <= quorumSize) return [];
+  const voting = members.filter((member) => voters.includes(member.memberSlot) && votes(member));
+  const goesOnWithout = (lost: MemberStatus | null) => {
+    const others = voting.filter((member) => member !== lost);
+    const slots = others.map(({ memberSlot }) => memberSlot);
+    const couldLead = quorumConnected(slots, cut, quorumSize);
+    return others.some(({ memberSlot, sample }) => couldLead.includes(memberSlot) && sample?.quorumConnected);
+  };
+  const needed = goesOnWithout(null) ? voting.filter((member) => !goesOnWithout(member)) : [];
+  return needed.map(({ name }) => `Writes stop if ${name} fails: the others cannot reach a quorum without it.`);
+}
+
+/** One sentence for each reason why members do not work. */
+export function losses(status: ClusterStatus): string[] {
+  const groups = new Map<string, { reason: Reason; names: string[] }>();
+  for (const member of status.members) {
+    const works =
+      status.working.includes(member.memberSlot) && (status.leader !== null || member.sample?.quorumConnected);
+    if (works || member.standing !== 'voter') continue;
+    const own = reasonOf(member, status);
+    const reason = status.vouchedFor.includes(member.memberSlot)
+      ? {
+          one: `${own.one}; its peers know that it works`,
+          many: `${own.many}; their peers know that they work`,
+        }
+      : own;
+    const group = groups.get(reason.many) ?? { reason, names: [] };
+    group.names.push(member.name);
+    groups.set(reason.many, group);
+  }
+  const sentences = [...groups.values()].map(({ reason, names }) =>
+    sentenceOf(`${listed(names)} ${names.length === 1 ? reason.one : reason.many}`),
+  );
+  const isUnseen = holdingFaults(status.faults).length > 0 && groups.size === 0;
+  return isUnseen ? ['An injected fault is active.'] : sentences;
+}
+
+/**
+ * Alarms of the nodes, in their own words. Damage in several places of a log is only counted. Nodes that say the same
+ * share a sentence.
+ */
+export function alarmsOf({ members }: ClusterStatus): string[] {
+  const said = members.flatMap(({ name, sample, disabledBy }) => {
+    // The node cannot tell an injected fault from a real one, so its advice would mislead.
+    if (disabledBy.length > 0) return [];
+    const alarms = sample?.activeAlarms ?? [];
+    const damages = alarms.filter(({ kind }) => kind === 'logDamaged').length;
+    const counted = `the disk damaged the log, ${damages} times`;
+    const texts = alarms.map(({ kind, text }) => (kind === 'logDamaged' && damages > 1 ? counted : text));
+    return [...new Set(texts)].map((text) => ({ name, sentence: sentenceOf(text) }));
+  });
+  return [...Map.groupBy(said, ({ sentence }) => sentence)].map(
+    ([sentence, nodes]) => `${listed(nodes.map(({ name }) => name))}: ${sentence}`,
+  );
+}
+
+export function sentenceOf(text: string): string {
+  const line = withoutLog(text);
+  return line.endsWith('?') ? line : `${line}.`;
+}
+
+/** Keeps the first line, which has the reason. The others are from the node's log. */
+function withoutLog(text: string): string {
+  return (text.split('\n', 1)[0] ?? text).replace(/\.$/, '');
+}
+
+/** A predicate in singular and plural. */
+export interface Reason {
+  readonly one: string;
+  readonly many: string;
+}
+
+const be = (what: string): Reason => ({ one: `is ${what}`, many: `are ${what}` });
+
+const pending = `a write has been pending for more than ${formatDuration(DISK_HANGS_AFTER_MS)}`;
+const hangingDisk: Reason = {
+  one: `is not voting, because its disk hangs: ${pending}`,
+  many: `are not voting, because their disks hang: ${pending}`,
+};
+
+/** A sentence about the voters whose disks hang, unless an injected fault explains it. Empty if there are none. */
+export function hangingDisks({ members }: ClusterStatus): string[] {
+  const names = members
+    .filter(
+      ({ isDiskHanging, standing, disabledBy }) => isDiskHanging && standing === 'voter' && disabledBy.length === 0,
+    )
+    .map(({ name }) => name);
+  return names.length === 0 ? [] : [`${listed(names)} ${names.length === 1 ? hangingDisk.one : hangingDisk.many}.`];
+}
+
+export function reasonOf(member: MemberStatus, status: ClusterStatus): Reason {
+  const [fault] = member.disabledBy;
+  if (fault && member.fresh)
+    return be(`disabled by an injected fault (${faultName(fault.kind)}) until ${timeOf(fault.healsAtUnixMs)}`);
+  if (isMissing(status, member))
+    return {
+      one: 'is not found on its host, which may have been emptied or lack a disk',
+      many: 'are not found on their hosts, which may have been emptied or lack a disk',
+    };
+  if (isSilent(member) && status.vouchedFor.includes(member.memberSlot)) return be('too busy to report');
+  if (isSilent(member))
+    return {
+      one: 'is frozen: its process runs but does not answer',
+      many: 'are frozen: their processes run but do not answer',
+    };
+  if (member.isDiskHanging) return hangingDisk;
+  if (member.sample !== null && !votes(member)) return { one: 'is not voting', many: 'are not voting' };
+  switch (conditionOf(member, status.leader)) {
+    case 'paused':
+      return be(`paused until ${timeOf(member.pausedBy?.healsAtUnixMs ?? 0)}`);
+    case 'stopped':
+      return be('stopped');
+    case 'failed':
+      return reasonOfError(member.service) ?? failedFor(member.service, status);
+    case 'starting':
+      return reasonOfError(member.service) ?? startingFor(member.service);
+    case 'unknown':
+      return notHeardFor(status.hosts.get(member.hostId)?.failure ?? null, member);
+    case 'minority':
+      return reasonOfMinority(member, status);
+    default:
+      return reasonOfStray(member, status);
+  }
+}
+
+function notHeardFor(failure: Failure | null, { observation }: MemberStatus): Reason {
+  if (failure?.kind === 'notStarted')
+    return be('not reporting, because programs are missing on the host: apply the plan to install them');
+  if (failure !== null && isObstacle(failure)) return be(`not reporting: ${withoutLog(failure.message)}`);
+  if (failure !== null && ['unreachable', 'refused', 'timeout'].includes(failure.kind))
+    return { one: 'is on a host that cannot be reached', many: 'are on hosts that cannot be reached' };
+  return observation === null
+    ? { one: 'has not reported yet', many: 'have not reported yet' }
+    : be('not reporting: state unknown');
+}
+
+/** "14:03:20 UTC", to the nearest second: a deadline is known to some milliseconds. */
+function timeOf(unixMs: number): string {
+  return `${new Date(unixMs + 500).toISOString().slice(11, 19)} UTC`;
+}
+
+function failedFor(service: MemberStatus['service'], status: ClusterStatus): Reason {
+  const way = (nodes: string) => (hasLostMajority(status) ? 'recover the cluster' : `replace the ${nodes}`);
+  if (service?.exitReason === 'dataRefused')
+    return {
+      one: `refuses to start with its data; its log says why. If that cannot be repaired, ${way('node')}`,
+      many: `refuse to start with their data; their logs say why. If that cannot be repaired, ${way('nodes')}`,
+    };
+  if (service?.exitReason === 'superseded')
+    return be('out of service: the cluster was recovered or restored meanwhile');
+  const why = service?.reason ? `: ${withoutLog(service.reason)}` : '';
+  return { one: `has failed${why}`, many: `have failed${why}` };
+}
+
+function startingFor(service: MemberStatus['service']): Reason {
+  if (service?.state !== 'restarting' || service.reason === null) return be('starting');
+  return be(`being restarted: ${withoutLog(service.reason)}`);
+}
+
+function reasonOfStray({ memberSlot }: MemberStatus, { leader, cut }: ClusterStatus): Reason {
+  if (leader === null) return { one: 'takes part in an election', many: 'take part in an election' };
+  return cut.bothWays(memberSlot, leader.memberSlot)
+    ? { one: 'does not follow the leader', many: 'do not follow the leader' }
+    : be('cut off from the leader by an injected fault');
+}
+
+function reasonOfMinority(member: MemberStatus, status: ClusterStatus): Reason {
+  if (isCutByFault(member, status)) return be('cut off by an injected fault');
+  const alive = status.members.filter((one) => one.alive === true && one.standing === 'voter').length;
+  return alive >= status.quorumSize
+    ? be('cut off from the quorum')
+    : { one: 'waits for a quorum', many: 'wait for a quorum' };
+}
+
+/** True if an injected fault cuts it off from another member. */
+export function isCutByFault(member: MemberStatus, status: ClusterStatus): boolean {
+  const self = member.memberSlot;
+  return status.members.some((other) => other.memberSlot !== self && !status.cut.bothWays(self, other.memberSlot));
+}

@@ -1,0 +1,182 @@
+/**
+ * The wanted state of a cluster and all observations of it at one moment. This is the only input of this folder:
+ * health, views and consequences are pure functions of it. Observations older than `FRESH_MS` do not count as
+ * current, so that state is unknown.
+ */
+
+import type { ConsolePath } from '../../../../cluster-node/contract/client-service.ts';
+import type { ClusterSettings } from '../../../../cluster-node/contract/cluster-settings.ts';
+import type { Duties } from '../../../../cluster-node/contract/duties.ts';
+import type { Generation } from '../../../../cluster-node/contract/generation.ts';
+import type { NodeAddresses } from '../../../../cluster-node/contract/node-addresses.ts';
+import type { MemberAddress } from '../../../../cluster-node/contract/node-config.ts';
+import type { NodeSample, ServiceState } from '../../../../cluster-node/contract/sample.ts';
+import type { Evidence } from '../../../../cluster-node/judgement/evidence.ts';
+import type { HostNetwork } from '../../../contract/host-network.ts';
+import type { Labelled } from '../../../contract/labels.ts';
+import type { ClusterView, Failure, FaultView, HostFacts } from '../../../contract/model.ts';
+import type { ReseedCommand } from '../../../contract/reseed-command.ts';
+import type { KeysState } from '../../state/certificates/pure/keys-state.ts';
+
+/** Maximum age of a current observation, in milliseconds. Samples arrive once a second. */
+export const FRESH_MS = 3000;
+
+/** The wanted state of a member. A `StoredMember` fits. */
+export interface MemberDesired extends NodeAddresses {
+  readonly nodeId: string;
+  readonly memberSlot: number;
+  readonly name: string;
+  readonly hostId: string;
+  readonly peerPort: number;
+  readonly clientPort: number;
+  /** null or missing: the place's own folder. */
+  readonly dataFolder?: string | null | undefined;
+  /** Its data is being moved to another folder. */
+  readonly moving?: { readonly to: string | null } | null;
+  /** A recovery has left it behind. */
+  readonly former?: { readonly hasStoodDown: boolean; readonly isRival?: boolean | undefined } | undefined;
+  /** It was given up while it joined, and the next apply is to remove it. */
+  readonly isAbandoned?: boolean | undefined;
+}
+
+export interface GenerationBeginning {
+  readonly kind: 'restore' | 'undoRestore' | 'recover';
+  readonly beganAtUnixMs: number;
+  readonly hasServed: boolean;
+  readonly seed?: { readonly isPlanted: boolean };
+}
+
+/** The wanted state of a cluster. A `StoredCluster` fits. */
+export interface ClusterDesired {
+  readonly clusterId: string;
+  readonly name: string;
+  readonly origin: ClusterView['origin'];
+  readonly createdAtUnixMs: number;
+  readonly lifecycle: ClusterView['lifecycle'];
+  readonly place: ClusterView['place'];
+  readonly heartbeatMs: number;
+  readonly electionTimeoutMs: number;
+  readonly settings?: ClusterView['settings'];
+  readonly duties?: Duties | undefined;
+  readonly generation?: Generation | undefined;
+  /** How each generation after the first began. */
+  readonly beginnings?: readonly GenerationBeginning[] | undefined;
+  /** A restore or recovery that has not finished. */
+  readonly order?:
+    | {
+        readonly command: ReseedCommand;
+        readonly generation: Generation;
+        readonly fenced: readonly { readonly nodeId: string; readonly didRun: boolean }[];
+        readonly abandon?: 'abandoning' | 'abandoned' | undefined;
+      }
+    | undefined;
+  /** Set while a destruction has deleted nothing. */
+  readonly beforeDestroy?: ClusterView['lifecycle'] | undefined;
+  readonly wasProvisioned?: boolean | undefined;
+  /** Set while other timeouts or settings wait for an apply. */
+  readonly lastApplied?:
+    | (Pick<ClusterView, 'heartbeatMs' | 'electionTimeoutMs'> & { settings: ClusterSettings })
+    | undefined;
+  readonly unmanaged?: MemberAddress[] | undefined;
+}
+
+/** Named as in the history. */
+export type ClientRates = Readonly<
+  Record<`${'calls' | 'failedCalls' | 'refusedHandshakes' | 'clientReceiveBytes' | 'clientSendBytes'}PerSecond`, number>
+>;
+
+/** The last observation of a node, even if it is old. */
+export interface NodeObservation {
+  readonly service: ServiceState;
+  /** null: the node did not answer when its host was sampled. */
+  readonly sample: NodeSample | null;
+  /** Process id of the last answer. null: no answer since the engine started. */
+  readonly answeredPid: number | null;
+  /** On the engine's clock. */
+  readonly observedAtUnixMs: number;
+  /** Computed from two samples of the same process. null: unknown. */
+  readonly writesPerSecond: number | null;
+  /** Likewise. Missing: unknown. */
+  readonly clientRates?: ClientRates;
+  /** See `DISK_HANGS_AFTER_MS`. Missing without a sample. */
+  readonly isDiskHanging?: boolean;
+  /** How long a sync takes, while the disk has been slow for some samples. */
+  readonly slowSyncMs?: number;
+  readonly isHostBusy?: true;
+}
+
+export interface HostConnection extends Labelled {
+  readonly name: string;
+  /** true: the agent on this host is connected. */
+  readonly agentConnected: boolean;
+  /** It has let this console in, and its agent is starting or has sent no sample yet. */
+  readonly isAgentStarting?: boolean;
+  /** Why the agent is not connected, if known. */
+  readonly failure?: Failure | null;
+  /** The nodes that the agent finds there. null or missing: unknown. */
+  readonly foundNodeIds?: readonly string[] | null;
+  /** As last gathered. */
+  readonly facts?: Pick<HostFacts, 'user' | 'serviceManager'> | null;
+}
+
+/** A `StoredHost` fits. */
+export interface FleetHost extends HostNetwork {
+  readonly hostId: string;
+  readonly name: string;
+  /** Both for SSH. */
+  readonly address: string;
+  readonly port: number;
+}
+
+/** What the open incidents know that one moment does not show. */
+export type Trends = Required<Pick<Evidence, 'slowCommits' | 'recurring'>>;
+
+export interface ObservedCluster {
+  readonly nowUnixMs: number;
+  readonly cluster: ClusterDesired;
+  /** Sorted by member slot. */
+  readonly members: readonly MemberDesired[];
+  /** Keyed by host id. */
+  readonly hosts: ReadonlyMap<string, HostConnection>;
+  /** All hosts of this console, also those without a node. */
+  readonly fleet?: readonly FleetHost[];
+  /** Keyed by node id; a node that was never seen is absent. */
+  readonly observations: ReadonlyMap<string, NodeObservation>;
+  /** All faults of this cluster, including ended ones. */
+  readonly faults: readonly FaultView[];
+  /** Since when the leader has its current ballot, on the engine's clock. null: unknown. */
+  readonly leaderSinceUnixMs: number | null;
+  /** The paths from this console to the client ports. */
+  readonly consoleProbes?: readonly ConsolePath[];
+  /** The title of the change that this console is making. */
+  readonly runningChange?: string | undefined;
+  /** This console has lately stood still. */
+  readonly isConsoleSlow?: boolean;
+  readonly trends?: Trends | undefined;
+  /** This console is creating the cluster. */
+  readonly isNew?: boolean;
+  /** When the first certificate expires. null: unknown. */
+  readonly certificatesExpireAtUnixMs: number | null;
+  /** null or missing: there are no keys yet, or they cannot be read. */
+  readonly keys?: KeysState | null;
+  /** Members that the cluster has removed, but whose files are still on their hosts. */
+  readonly leaving: readonly MemberDesired[];
+}
+
+const obstacles: ReadonlySet<string> = new Set([
+  'notStarted',
+  'wrongVersion',
+  'badAnswer',
+  'sudoPasswordNeeded',
+  'sudoRefused',
+]);
+
+/** True for a failure that stops a reachable host from reporting on its nodes until somebody fixes it. */
+export function isObstacle({ kind }: Failure): boolean {
+  return obstacles.has(kind);
+}
+
+/** Faults that may be active now. */
+export function holdingFaults(faults: readonly FaultView[]): FaultView[] {
+  return faults.filter((fault) => ['injecting', 'active', 'healing', 'unknown'].includes(fault.state));
+}

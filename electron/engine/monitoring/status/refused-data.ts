@@ -1,0 +1,16 @@
+/** Advice for a node that refuses to start because its data is damaged or is not its own. */
+import { type Advice, advice } from '../../state/failures/pure/advice.ts';
+
+export interface Refusing {
+  readonly cluster: string;
+  readonly node: string;
+  readonly host: string;
+}
+
+export function wayOut({ cluster, node, host }: Refusing): Advice {
+  return advice(
+    `The end of the log of ${node} says what is wrong with its data. If that cannot be repaired, replace the node. The new one can use the same host if that is healthy.`,
+    { kind: 'showLog', cluster, node },
+    { kind: 'replaceNode', cluster, node, host },
+  );
+}

@@ -1,0 +1,91 @@
+import { expect, it } from 'vitest';
+import { type Labels, readLabels } from '../../../contract/labels.ts';
+import { consequenceOf } from '../../changes/actions/consequence.ts';
+import { consequencesOf } from '../../changes/members/consequences.ts';
+import { asFounder } from '../../state/store/records.ts';
+import { clusterStatusOf } from './cluster-status.ts';
+import type { ObservedCluster } from './observed-cluster.ts';
+import { type Example, nodeIdOf, observedExample } from './observed-example.ts';
+import { clusterView } from './views.ts';
+
+const down = { service: { state: 'stopped', pid: null }, sample: false } as const;
+
+/** One voter for each text of labels. */
+function labelled(labels: readonly string[], example: Partial<Example> = {}, leaderSite?: string): ObservedCluster {
+  const observed = observedExample({ voters: labels.length, ...example });
+  const hosts = new Map(observed.hosts);
+  for (const [at, [id, host]] of [...hosts].entries())
+    hosts.set(id, { ...host, labels: readLabels(labels[at]!) as Labels });
+  return { ...observed, hosts, cluster: { ...observed.cluster, settings: leaderSite ? { leaderSite } : {} } };
+}
+const racks = (values: string) => values.split(' ').map((value) => (value === '-' ? '' : `rack=${value}`));
+
+it.for<[string, Partial<Example>, string | undefined]>([
+  ['- - -', {}, undefined],
+  ['a b c', {}, 'Writes survive the loss of any one rack.'],
+  ['a a b', {}, 'The loss of rack a stops writes.'],
+  ['a a b b', {}, 'The loss of rack a or b stops writes.'],
+  ['a a b b c', {}, 'Writes survive the loss of any one rack.'],
+  ['a a b b c', { change: { 3: down } }, 'The loss of rack a stops writes.'],
+  ['a a b b c', { partition: [[1, 2, 4, 5], [3]] }, 'The loss of rack a stops writes.'],
+  ['a b -', {}, 'It is unknown whether the loss of rack a or b stops writes: host-3 has no label rack.'],
+  ['a a -', {}, 'The loss of rack a stops writes.'],
+  ['a b c d -', {}, 'Writes survive the loss of any one rack.'],
+  [
+    'a a b b c',
+    { change: { 3: { never: true } } },
+    'It is unknown whether the loss of rack a stops writes: host-3 is not reporting.',
+  ],
+  ['a b c', { change: { 2: down, 3: down } }, undefined],
+])('racks "%s" with %j', ([values, example, text]) => {
+  expect(clusterView(labelled(racks(values), example)).survival?.[0]?.text).toBe(text);
+});
+
+it('leaves the health as it is', () => {
+  expect(clusterView(labelled(racks('a a a'), {}, 'nowhere')).health).toEqual(
+    clusterView(labelled(racks('- - -'))).health,
+  );
+});
+
+it('warns of an action that makes a rack indispensable', () => {
+  const observed = labelled(racks('a a b b c'));
+  const { warnings } = consequenceOf(observed, { kind: 'nodeStop', clusterId: 'c-00000001', nodeId: nodeIdOf(3) });
+  expect(warnings).toContain('Afterwards the loss of rack a stops writes.');
+});
+
+it('says what a change of members leaves', () => {
+  const status = clusterStatusOf(labelled(racks('a b c')));
+  const at = { clusterId: 'c-00000001', dataFolder: null };
+  const replacedIn = (rack: string) =>
+    consequencesOf({
+      change: { kind: 'replace', ...at, nodeId: nodeIdOf(3), hostId: 'h-00000009', peerPort: null, clientPort: null },
+      status,
+      member: { ...status.members[2]!, ...asFounder, ...at },
+      begun: null,
+      hosts: { coming: 'host-9', present: 'host-3' },
+      comingLabels: { rack },
+      unfit: [],
+    });
+  expect(replacedIn('a').warnings).toContain('Afterwards the loss of rack a stops writes.');
+  expect(replacedIn('c').survival).toMatchObject([{ stopsWrites: [], unknown: [] }]);
+});
+
+it('says why the leader is outside its site', () => {
+  const told = (isInSite: boolean) =>
+    ({ sample: { leaderSite: { site: 'a', isInSite, obstacle: { kind: 'chosen' } } } }) as const;
+  const change = { 1: told(false), 2: told(false), 3: told(true) };
+  const viewOf = (...sites: string[]) =>
+    clusterView(
+      labelled(
+        sites.map((site) => `site=${site}`),
+        { change },
+        'a',
+      ),
+    ).leaderSite;
+  expect(viewOf('b', 'b', 'a')).toMatchObject({ isThere: false, text: expect.stringContaining('An operator moved') });
+  expect(viewOf('b', 'a', 'a')).toMatchObject({
+    text: expect.stringContaining('changed for node-2'),
+    remedies: [{ kind: 'applyPlan' }],
+  });
+  expect(viewOf('b', 'b', 'b')?.text).toContain('no host of the cluster has the label site=a');
+});

@@ -1,0 +1,94 @@
+/** Words and advice for the system's errors that an operator mends on the host. Status and explanations share them. Pure. */
+import type { ExitReason } from '../../../../cluster-node/contract/exit-codes.ts';
+import {
+  isDenied,
+  isUnresolved,
+  type SystemError,
+  systemErrorInWords,
+} from '../../../../cluster-node/contract/system-error.ts';
+import { type Advice, advice } from '../../state/failures/pure/advice.ts';
+
+/** A service's state, the end of a run, or an alarm. */
+export interface Erred {
+  readonly exitReason?: ExitReason | undefined;
+  readonly systemError?: SystemError | undefined;
+}
+
+interface Names {
+  readonly cluster?: string;
+  readonly node: string;
+  readonly host: string;
+}
+
+interface Words {
+  /** Follows "cannot" and "could not". */
+  readonly what: string;
+  readonly mend: (names: Names, error: Partial<SystemError>) => string;
+}
+
+const words = {
+  accessDenied: {
+    what: 'use the data folder, for lack of permission',
+    mend: ({ node, host }, { code, path = 'the data folder' }) =>
+      `On ${host}, let the user who runs ${node} own, read and write ${path} and the rest of its data (chown -R, chmod -R u+rwX${code === 'EPERM' ? ', chattr -R -i' : ''})`,
+  },
+  readOnly: {
+    what: 'write, because the file system is read-only',
+    mend: ({ host }, { path = 'the data' }) =>
+      `On ${host}, mount the file system of ${path} for writing, and check it first if dmesg shows errors`,
+  },
+  fileTooLarge: {
+    what: 'write, because the size of files is limited',
+    mend: ({ node, host }) => `On ${host}, lift the limit on the size of files for ${node} (LimitFSIZE, ulimit -f)`,
+  },
+  nameUnresolved: {
+    what: 'resolve a host name',
+    mend: ({ host }, { address }) => `Make the name ${address} resolve on ${host}, in DNS or in /etc/hosts`,
+  },
+  portTaken: {
+    what: 'listen, because another process has the port',
+    mend: ({ host }, { address }) => `On ${host}, stop the process that listens on ${address} (ss -ltnp shows it)`,
+  },
+  addressMissing: {
+    what: 'listen, because the host lacks the address',
+    mend: ({ host }) => `Give ${host} its address back, or enter the new one for the host and apply the plan`,
+  },
+} as const satisfies Record<string, Words>;
+
+/** null: it is none of these errors. */
+export function errorKindOf({ exitReason, systemError }: Erred): keyof typeof words | null {
+  // The plan mends keys and configurations that may not be read.
+  if (exitReason === 'accessDenied' || (exitReason === undefined && isDenied(systemError))) return 'accessDenied';
+  if (exitReason === 'diskReadOnly') return 'readOnly';
+  if (systemError?.code === 'EFBIG') return 'fileTooLarge';
+  if (isUnresolved(systemError)) return 'nameUnresolved';
+  if (exitReason !== 'portUnavailable') return null;
+  if (systemError?.code === 'EADDRINUSE') return 'portTaken';
+  return systemError?.code === 'EADDRNOTAVAIL' ? 'addressMissing' : null;
+}
+
+export const withSystemError = (text: string, { systemError }: Erred) =>
+  systemError ? `${text} (${systemErrorInWords(systemError)})` : text;
+
+/** Follows the names of one or several nodes. */
+export function errorInWords(verb: 'cannot' | 'could not', erred: Erred): string | null {
+  const kind = errorKindOf(erred);
+  return kind && withSystemError(`${verb} ${words[kind].what}`, erred);
+}
+
+/** What the status says of the nodes that have this service state or alarm. */
+export function reasonOfError(erred: Erred | null): { one: string; many: string } | null {
+  const text = erred && errorInWords('cannot', erred);
+  return text ? { one: text, many: text } : null;
+}
+
+export function adviceOnError(names: Names, erred: Erred): Advice | null {
+  const kind = errorKindOf(erred);
+  if (kind === null) return null;
+  const mend = words[kind].mend(names, erred.systemError ?? {});
+  if (kind === 'fileTooLarge')
+    return advice(`${mend}. Then start it.`, { kind: 'showHost', ...names }, { kind: 'startNode', ...names });
+  const text = `${mend}; ${names.node} goes on by itself.`;
+  if (kind === 'readOnly') return advice(text, { kind: 'readRunbook', runbook: 'disk-or-host-dead' });
+  return advice(text, { kind: 'showHost', ...names }, { kind: 'showLog', ...names });
+}

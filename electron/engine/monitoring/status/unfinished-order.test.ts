@@ -1,0 +1,83 @@
+import { describe, expect, it } from 'vitest';
+import { remediesOf } from '../../state/failures/pure/advice.ts';
+import { healthOf } from './cluster-health.ts';
+import { clusterStatusOf } from './cluster-status.ts';
+import { newestServed } from './generations.ts';
+import type { ClusterDesired } from './observed-cluster.ts';
+import { type Change, NOW, observedExample } from './observed-example.ts';
+import { orderBeforeApply, orderInTheWay, unfinishedReseed } from './unfinished-order.ts';
+
+const generation = { number: 2, startedAtUnixMs: NOW, nextMemberSlot: 4 };
+const command = { kind: 'restore', file: '/night.backup', sha256: 'a', revisionBump: 1 } as const;
+const order = { command, generation, fenced: [] };
+const begun = (hasServed: boolean) =>
+  ({ generation, beginnings: [{ kind: 'restore', beganAtUnixMs: NOW, hasServed }] }) as const;
+
+function statusOf(cluster: Partial<ClusterDesired>, change: Record<number, Change> = {}) {
+  const example = observedExample({ voters: 3, change });
+  return clusterStatusOf({ ...example, cluster: { ...example.cluster, lifecycle: 'incomplete', ...cluster } });
+}
+
+const waysOf = (found: ReturnType<typeof orderInTheWay>) =>
+  remediesOf([found]).remedies?.map(({ kind }) => kind) ?? null;
+
+describe('an unfinished restore', () => {
+  it.each([
+    ['stopping', { order }, ['continueChange', 'abandonChange']],
+    ['begun', { order, ...begun(false) }, ['continueChange', 'abandonChange']],
+    ['served', { order, ...begun(true) }, null],
+    ['abandoning', { order: { ...order, abandon: 'abandoning' } }, ['abandonChange']],
+    ['abandoned', { order: { ...order, abandon: 'abandoned' } }, null],
+  ] as const)('at the stage %s, is in the way of every change or of none', (stage, cluster, ways) => {
+    const status = statusOf(cluster);
+    expect(unfinishedReseed(status.cluster)?.stage).toBe(stage);
+    expect([waysOf(orderInTheWay(status)), waysOf(orderBeforeApply(status))]).toEqual([ways, ways]);
+  });
+
+  it('is continued with its own arguments', () => {
+    expect(remediesOf([orderInTheWay(statusOf({ order }))]).remedies?.[0]?.command).toEqual(command);
+  });
+
+  it('of an earlier release lets only an apply through, and a recovery not even that', () => {
+    const status = statusOf(begun(false));
+    expect([waysOf(orderInTheWay(status)), orderBeforeApply(status)]).toEqual([['applyPlan'], null]);
+    const beginnings = [{ kind: 'recover', beganAtUnixMs: NOW, hasServed: false }] as const;
+    expect(waysOf(orderBeforeApply(statusOf({ generation, beginnings })))).toEqual(['recoverCluster']);
+  });
+});
+
+describe('an unfinished destruction', () => {
+  const gone = { 3: { never: true } };
+  it.each([
+    ['has noted that it deleted nothing', { beforeDestroy: 'provisioned' }, gone, ['destroyCluster', 'abandonChange']],
+    ['left no note, and all nodes work', {}, {}, ['destroyCluster', 'abandonChange']],
+    ['may have deleted a node', {}, gone, ['destroyCluster']],
+  ] as const)('that %s is in the way of an apply', (_, cluster, change, ways) => {
+    expect(waysOf(orderBeforeApply(statusOf({ ...cluster, lifecycle: 'destroying' }, change)))).toEqual(ways);
+  });
+});
+
+describe('the generation that supersedes', () => {
+  const cluster = { beginnings: [{ generation: 2, hasServed: false, seed: { slot: 40 } }] };
+  it.each([
+    ['no node is heard', [], 1],
+    ['its node runs and has decided nothing', [{ generation: 2, hasServed: false, decidedUpTo: 40 }], 1],
+    ['its node has served', [{ generation: 2, hasServed: true, decidedUpTo: 41 }], 2],
+    ['a node of an earlier release is at the seed', [{ generation: 2, decidedUpTo: 40 }], 1],
+    ['a node of an earlier release is past the seed', [{ generation: 2, decidedUpTo: 41 }], 2],
+    ["another console's generation has not served", [{ generation: 3, hasServed: false, decidedUpTo: 90 }], 1],
+    ["nodes of an earlier release are in another console's generation", [{ generation: 3, decidedUpTo: 90 }], 1],
+    ["another console's generation has served", [{ generation: 3, hasServed: true, decidedUpTo: 90 }], 3],
+  ])('when %s', (_, samples, served) => {
+    expect(newestServed(cluster, samples)).toBe(served);
+  });
+});
+
+it('is not healthy while a former member may serve out of reach', () => {
+  const example = observedExample({ voters: 3 });
+  const levelWith = (hasStoodDown: boolean) => {
+    const leaving = example.members.slice(0, 1).map((member) => ({ ...member, former: { hasStoodDown } }));
+    return healthOf(clusterStatusOf({ ...example, leaving })).level;
+  };
+  expect([levelWith(false), levelWith(true)]).toEqual(['warn', 'ok']);
+});

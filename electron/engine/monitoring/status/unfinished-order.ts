@@ -1,0 +1,151 @@
+/**
+ * Restores, recoveries and destructions that did not finish. Each keeps its order: only the same command continues it,
+ * and until it is finished or abandoned, other changes are refused. Pure.
+ */
+import type { ReseedCommand } from '../../../contract/reseed-command.ts';
+import { type Advice, advice } from '../../state/failures/pure/advice.ts';
+import type { ClusterStatus } from './cluster-status.ts';
+import type { ClusterDesired } from './observed-cluster.ts';
+
+type Cluster = Pick<
+  ClusterDesired,
+  'name' | 'lifecycle' | 'generation' | 'beginnings' | 'order' | 'beforeDestroy' | 'wasProvisioned'
+>;
+
+/**
+ * `stopping`: nodes may be stopped and fenced, and no data was touched. `begun`: the new generation is the desired state.
+ * `served`: it may have acknowledged writes, so there is no way back. `abandoning`: the old data is being put back.
+ * `abandoned`: that is done, except on hosts that did not answer.
+ */
+export type ReseedStage = 'stopping' | 'begun' | 'served' | 'abandoning' | 'abandoned';
+
+export interface UnfinishedReseed {
+  readonly kind: ReseedCommand['kind'];
+  readonly stage: ReseedStage;
+  readonly sinceUnixMs: number;
+  /** null: an earlier release began it, and stored no order. */
+  readonly command: ReseedCommand | null;
+}
+
+export function unfinishedReseed(cluster: Cluster): UnfinishedReseed | null {
+  const { order, generation, beginnings } = cluster;
+  if (order === undefined) return leftByEarlierRelease(cluster);
+  const last = beginnings?.at(-1);
+  const begun = generation?.number !== order.generation.number ? 'stopping' : last?.hasServed ? 'served' : 'begun';
+  const { command, abandon } = order;
+  return { kind: command.kind, stage: abandon ?? begun, sinceUnixMs: order.generation.startedAtUnixMs, command };
+}
+
+/** It stored no order, and no `takenBackTo`. Its restore stays unfinished after the nodes were seen to serve. */
+function leftByEarlierRelease({ lifecycle, wasProvisioned, generation, beginnings }: Cluster): UnfinishedReseed | null {
+  const last = beginnings?.at(-1);
+  if (last === undefined) return null;
+  const found = { kind: last.kind, sinceUnixMs: last.beganAtUnixMs, command: null };
+  if (!last.hasServed) return { ...found, stage: 'begun' };
+  const isCutOff = lifecycle === 'incomplete' && !wasProvisioned && last.seed?.isPlanted === false;
+  const isEarlierRestore = last.kind !== 'recover' && generation?.takenBackTo === undefined;
+  return isCutOff && isEarlierRestore ? { ...found, stage: 'served' } : null;
+}
+
+/** True while the present generation is not known to have served. It then supersedes nobody. */
+export function isUnproven({ beginnings }: Pick<Cluster, 'beginnings'>): boolean {
+  return beginnings?.at(-1)?.hasServed === false;
+}
+
+const words: Readonly<Record<ReseedCommand['kind'], readonly [what: string, effect: string]>> = {
+  restore: ['A restore', 'replaces all keys with those of the backup'],
+  undoRestore: ['Going back to earlier data', 'replaces all keys with the earlier ones'],
+  recover: ['A recovery', 'starts the nodes that are left with the recovered data'],
+};
+
+/** The state of an unfinished restore or recovery, with the ways on. null: there is none, or it still runs. */
+export function sayUnfinishedReseed(cluster: Cluster): Advice | null {
+  const found = unfinishedReseed(cluster);
+  if (found === null || cluster.lifecycle === 'provisioning' || cluster.lifecycle === 'destroying') return null;
+  const { kind, stage, sinceUnixMs, command } = found;
+  const [what, effect] = words[kind];
+  const ofTime = `${what} (${new Date(sinceUnixMs).toISOString().slice(0, 16).replace('T', ' ')} UTC)`;
+  const abandon = { kind: 'abandonChange', cluster: cluster.name } as const;
+  // Only the recovery itself looks whether the lost majority is back.
+  if (command === null && kind === 'recover')
+    return advice(`${ofTime} did not finish. Continue it: it ${effect}.`, {
+      kind: 'recoverCluster',
+      cluster: cluster.name,
+    });
+  if (command === null && stage === 'served')
+    return advice(`${ofTime} did not finish, but its nodes have served. Apply the plan, which keeps their writes.`, {
+      kind: 'applyPlan',
+      cluster: cluster.name,
+    });
+  if (command === null)
+    return advice(
+      `${ofTime} did not finish. Apply the plan to continue: it ${effect}. The data from before is set aside, and you can go back to it afterwards.`,
+      { kind: 'applyPlan', cluster: cluster.name },
+    );
+  const goOn = { kind: 'continueChange', cluster: cluster.name, command } as const;
+  switch (stage) {
+    case 'served':
+      return advice(
+        `${ofTime} did not finish, but its nodes have served. Continue it or apply the plan: either keeps their writes.`,
+        goOn,
+        { kind: 'applyPlan', cluster: cluster.name },
+      );
+    case 'abandoning':
+      return advice(`${ofTime} is partly abandoned. Abandon it again to finish that.`, abandon);
+    case 'abandoned':
+      return advice(
+        `${ofTime} was abandoned while a host did not answer, so its node cannot start. Abandon it again when the host is back.`,
+        abandon,
+      );
+    default:
+      return advice(
+        `${ofTime} did not finish. Continue it: it ${effect}. Or abandon it: the nodes then start with the data that they had.`,
+        goOn,
+        abandon,
+      );
+  }
+}
+
+/** Like `sayUnfinishedReseed`, but only while nodes are kept from starting on their data. */
+export function unfinishedGeneration(cluster: Cluster): Advice | null {
+  const stage = unfinishedReseed(cluster)?.stage;
+  return stage === 'served' || stage === 'abandoned' ? null : sayUnfinishedReseed(cluster);
+}
+
+/** A destruction by an earlier release or another console left no note, but nodes that all work have their data. */
+export function hasDeletedNothing({ cluster, members, voters, working }: ClusterStatus): boolean {
+  const isWhole = voters.length > 0 && working.length === voters.length && members.length >= voters.length;
+  return cluster.beforeDestroy !== undefined || isWhole;
+}
+
+export function sayUnfinishedDestroy(cluster: string, isWhole: boolean): Advice {
+  const destroy = { kind: 'destroyCluster', cluster } as const;
+  return isWhole
+    ? advice(
+        `A destruction of ${cluster} did not finish, and has deleted nothing. Destroy it again to continue, or abandon that.`,
+        destroy,
+        { kind: 'abandonChange', cluster },
+      )
+    : advice(`${cluster} is partly removed from its hosts. Destroy it again to continue.`, destroy);
+}
+
+/** What must be continued or abandoned before any other change. null: nothing. */
+export function orderInTheWay(status: ClusterStatus): Advice | null {
+  const { cluster } = status;
+  return cluster.lifecycle === 'destroying'
+    ? sayUnfinishedDestroy(cluster.name, hasDeletedNothing(status))
+    : unfinishedGeneration(cluster);
+}
+
+/** Like `orderInTheWay`. An apply continues a restore that an earlier release has left, whose arguments are unknown. */
+export function orderBeforeApply(status: ClusterStatus): Advice | null {
+  const { command, kind } = unfinishedReseed(status.cluster) ?? {};
+  return command === null && kind !== 'recover' && status.cluster.lifecycle !== 'destroying'
+    ? null
+    : orderInTheWay(status);
+}
+
+/** An abandoned order has not put these nodes' data back. It is then their present data that lies set aside. */
+export function waitingForAbandon({ order }: Pick<Cluster, 'order'>): string[] {
+  return order?.abandon === undefined ? [] : order.fenced.map(({ nodeId }) => nodeId);
+}

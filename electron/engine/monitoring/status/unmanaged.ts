@@ -1,0 +1,43 @@
+/** Members of the cluster for which this console has no node: an etcd client or another console has added them. */
+
+import { type Advice, advice } from '../../state/failures/pure/advice.ts';
+import { type ClusterStatus, newestConfiguration } from './cluster-status.ts';
+
+/** Ascending. null: no configuration is known. */
+function unmanagedSlots(status: ClusterStatus): number[] | null {
+  const { cluster, members, leaving } = status;
+  const configuration = newestConfiguration(status);
+  if (configuration === null || cluster.lifecycle === 'destroying') return null;
+  const managed = new Set([...members, ...leaving].map(({ memberSlot }) => memberSlot));
+  return [...configuration.voters, ...configuration.learners]
+    .filter((slot) => !managed.has(slot))
+    .sort((a, b) => a - b);
+}
+
+/** True if the cluster's record names other such members than the nodes do. */
+export function hasUnrecordedMembers(status: ClusterStatus): boolean {
+  const slots = unmanagedSlots(status);
+  const recorded = status.cluster.unmanaged ?? [];
+  return slots !== null && slots.join() !== recorded.map(({ memberSlot }) => memberSlot).join();
+}
+
+/** Describes each unmanaged member, with what to do about it. */
+export function sayUnmanaged(status: ClusterStatus): Advice[] {
+  const cluster = status.cluster.name;
+  return (unmanagedSlots(status) ?? []).map((slot) => {
+    const member = status.cluster.unmanaged?.find(({ memberSlot }) => memberSlot === slot);
+    if (member === undefined)
+      return advice(
+        `Member ${slot} was added elsewhere. If an etcd client added it, apply the plan. If another console did, take over the record.`,
+        { kind: 'applyPlan', cluster },
+        { kind: 'adoptCluster' },
+      );
+    const { name, nodeId, address, peerPort, clientPort } = member;
+    const added = `${name} (${nodeId}) at ${address}, ports ${peerPort} and ${clientPort}, was added by an etcd client and is not watched here.`;
+    if (status.voters.includes(slot)) return added;
+    return advice(`${added} If it has never run, add a node on that host with these ports to install it.`, {
+      kind: 'addNode',
+      cluster,
+    });
+  });
+}

@@ -1,0 +1,52 @@
+/** Gives the judge what this console knows of a cluster. */
+import { backupTroubleIn } from '../../../../cluster-node/contract/backups.ts';
+import { faultName } from '../../../../cluster-node/contract/fault.ts';
+import type { Evidence } from '../../../../cluster-node/judgement/evidence.ts';
+import { judge, type Verdict } from '../../../../cluster-node/judgement/judge.ts';
+import type { ClusterStatus } from './cluster-status.ts';
+import { holdingFaults } from './observed-cluster.ts';
+import { ownChangeOf } from './own-change.ts';
+
+const verdicts = new WeakMap<ClusterStatus, Verdict>();
+
+export function verdictOf(status: ClusterStatus): Verdict {
+  const verdict = verdicts.get(status) ?? judge(evidenceOf(status));
+  verdicts.set(status, verdict);
+  return verdict;
+}
+
+function evidenceOf(status: ClusterStatus): Evidence {
+  const { cluster, members, leaving, trends, isConsoleSlow = false, consoleProbes = [] } = status;
+  const fenced = new Set(cluster.order?.fenced.map(({ nodeId }) => nodeId));
+  const firing = members.flatMap(({ sample }) => sample?.alerts?.firing ?? []);
+  const recurring = firing.filter(({ isRecurring }) => isRecurring).map(({ title }) => title);
+  return {
+    cluster,
+    atUnixMs: status.nowUnixMs,
+    voters: status.voters,
+    nodes: status.evidence,
+    certificatesExpireAtUnixMs: status.certificatesExpireAtUnixMs,
+    backupTrouble: backupTroubleIn(members.flatMap(({ sample }) => sample?.backups ?? [])),
+    // The probes of a slow console time out by themselves.
+    consolePaths: consoleProbes.filter(
+      ({ state }) => !isConsoleSlow || (state !== 'dropped' && state !== 'unanswered'),
+    ),
+    isConsoleSlow,
+    slowCommits: trends?.slowCommits ?? null,
+    recurring: trends?.recurring.length ? trends.recurring : [...new Set(recurring)],
+    faults: [...new Set(holdingFaults(status.faults).map(({ kind }) => faultName(kind)))],
+    formerMembers: leaving
+      .filter(({ former, nodeId }) => former?.hasStoodDown === false && !fenced.has(nodeId))
+      .map(({ name }) => name),
+    change: ownChangeOf(status),
+    phase: phaseOf(status),
+  };
+}
+
+function phaseOf({ cluster, members, isNew }: ClusterStatus): Evidence['phase'] {
+  const isAnySeen = members.some(({ fresh }) => fresh);
+  if (cluster.lifecycle === 'destroying') return 'removing';
+  if (isNew) return isAnySeen ? 'starting' : 'installing';
+  const isUnborn = cluster.lifecycle === 'incomplete' && !cluster.wasProvisioned && cluster.generation === undefined;
+  return isUnborn && !isAnySeen ? 'halfInstalled' : undefined;
+}

@@ -1,0 +1,141 @@
+import { describe, expect, it } from 'vitest';
+import type { Failure, HostView } from '../../../contract/model.ts';
+import { clusterViewSchema } from '../../../contract/model.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { type Change, NOW, nodeIdOf, observedExample } from './observed-example.ts';
+import { clusterView, hostView } from './views.ts';
+
+const minority = { sample: { quorumConnected: false, role: 'leader', believedLeader: 3, leaderBallot: 3075 } } as const;
+
+describe('cluster view', () => {
+  it('is a view of the contract, with the majority’s leader', () => {
+    const view = clusterViewSchema.parse(clusterView(observedExample({ voters: 3, leader: 2 })));
+    expect(view.leader).toEqual({
+      memberSlot: 2,
+      nodeId: nodeIdOf(2),
+      ballot: 7170,
+      believedBy: 3,
+      asked: 3,
+      sinceUnixMs: NOW - 500,
+    });
+    expect(view.quorum).toEqual({ voters: 3, size: 2, working: 3, tolerates: 1 });
+    expect(view.writesPerSecond).toBe(300);
+    expect([view.fsyncP99Ms, view.fsyncP99NodeId]).toEqual([5, nodeIdOf(3)]);
+    expect(view.nodes.map((node) => node.condition)).toEqual(['follower', 'leader', 'follower']);
+  });
+
+  it('marks a cut-off node that still claims to lead as minority', () => {
+    const view = clusterView(observedExample({ voters: 3, change: { 3: minority } }));
+    expect(view.nodes[2]?.condition).toBe('minority');
+    expect(view.leader).toMatchObject({ memberSlot: 1, believedBy: 2, asked: 3 });
+  });
+
+  it('shows nothing of a stale node as current', () => {
+    const view = clusterView(observedExample({ voters: 3, change: { 2: { ageMs: 3001 } } }));
+    expect(view.nodes[1]).toMatchObject({
+      condition: 'unknown',
+      service: null,
+      sample: null,
+      behindSlots: null,
+      writesPerSecond: null,
+      observedAtUnixMs: NOW - 3001,
+      lastKnown: { service: { state: 'running' }, sample: { decidedUpTo: 1000 } },
+    });
+    expect(view.nodes[0]?.lastKnown).toBeNull();
+    expect(view.writesPerSecond).toBe(200);
+  });
+
+  it('believes in the highest ballot, in nobody where nobody hears a leader, and knows no margin when most are silent', () => {
+    const other = { sample: { believedLeader: 2, leaderBallot: 8194 } };
+    const none = { sample: { believedLeader: 0, leaderBallot: 0 } };
+    const split = clusterView(observedExample({ voters: 3, change: { 2: other, 3: none } }));
+    expect(split.leader).toMatchObject({ memberSlot: 2, believedBy: 1, asked: 3 });
+    expect(clusterView(observedExample({ voters: 2, change: { 1: none, 2: none } })).leader).toBeNull();
+    const silent = clusterView(observedExample({ voters: 3, change: { 2: { ageMs: 9000 }, 3: { never: true } } }));
+    expect(silent.quorum.tolerates).toBeNull();
+  });
+
+  it('shows no outage while leadership moves and nodes were sampled before and after', () => {
+    const after = { sample: { believedLeader: 2, leaderBallot: 8194 } };
+    const leads = (change: Record<number, Change>) => {
+      const { leader, health } = clusterView(observedExample({ voters: 3, change }));
+      return [leader?.memberSlot, health.level];
+    };
+    expect(leads({ 2: after })).toEqual([1, 'warn']);
+    expect(leads({ 2: after, 3: after })).toEqual([2, 'warn']);
+  });
+
+  it('compares a follower by what it told the leader, not by samples of two moments', () => {
+    const late = { sample: { decidedUpTo: 900 } };
+    expect(clusterView(observedExample({ voters: 3, change: { 2: late } })).nodes[1]?.behindSlots).toBe(0);
+    const cut = { sample: { decidedUpTo: 900, quorumConnected: false } };
+    const peers = [{ memberSlot: 2, connected: false, roundTripMs: null, heardMsAgo: 4000, decidedUpTo: 880 }];
+    const view = clusterView(observedExample({ voters: 3, change: { 1: { sample: { peers } }, 2: cut } }));
+    expect(view.nodes[1]?.behindSlots).toBe(100);
+  });
+
+  it('does not take the leader for the head while others know more', () => {
+    const peers = [2, 3].map((memberSlot) => ({
+      memberSlot,
+      connected: true,
+      roundTripMs: 1,
+      heardMsAgo: 20,
+      decidedUpTo: memberSlot === 2 ? 1000 : 950,
+    }));
+    const view = clusterView(observedExample({ voters: 3, change: { 1: { sample: { decidedUpTo: 900, peers } } } }));
+    expect(view.nodes.map(({ behindSlots }) => behindSlots)).toEqual([100, 0, 50]);
+  });
+});
+
+describe('host view', () => {
+  it('sets a sample apart that is too old, and calls a silent host unknown since it was heard last', () => {
+    const host = {
+      hostId: 'h-00000001',
+      name: 'alpha',
+      address: '10.0.0.1',
+      port: 22,
+      user: 'ops',
+      origin: 'operator',
+    } as const;
+    const sample = {
+      uptimeSeconds: 1,
+      cpuRatio: 0.5,
+      cpuCount: 2,
+      load1: 1,
+      memoryTotalBytes: 1,
+      memoryAvailableBytes: 1,
+      pressure: { cpu: null, memory: null, io: null },
+      networkReceiveBytesPerSecond: null,
+      networkSendBytesPerSecond: null,
+      disks: [],
+      hardware: null,
+      drives: null,
+    };
+    const reachable = { state: 'reachable', sinceUnixMs: 0, offeredKey: null, failure: null } as const;
+    const at = (ageMs: number, silence: Failure | null = null, reachability: HostView['reachability'] = reachable) =>
+      hostView({
+        silence,
+        nowUnixMs: NOW,
+        host: { ...host, auth: { kind: 'default' }, alias: null, via: null, transport: 'builtin', facts: null },
+        reachability,
+        observation: { sample, observedAtUnixMs: NOW - ageMs },
+        clockOffsetMs: 2,
+        nodeIds: [nodeIdOf(1)],
+      });
+    expect(at(1000).sample).toEqual(sample);
+    expect(at(1000).lastKnown).toBeNull();
+    expect(at(4000)).toMatchObject({ sample: null, sampledAtUnixMs: null, reachability: { state: 'reachable' } });
+    expect(at(4000).lastKnown).toEqual({ sample, atUnixMs: NOW - 4000 });
+    const silence = new FailureError({ kind: 'silent', message: 'nothing was heard', nextStep: 'Wait.' }).failure;
+    expect(at(9000, silence).reachability).toEqual({
+      state: 'unknown',
+      sinceUnixMs: NOW - 9000,
+      offeredKey: null,
+      failure: silence,
+    });
+    const missing = { ...silence, kind: 'notStarted' } as const;
+    expect(at(9000, missing).reachability).toEqual({ ...reachable, failure: missing });
+    const unreachable = { ...reachable, state: 'unreachable', sinceUnixMs: NOW - 1600 } as const;
+    expect(at(60_000, null, unreachable).reachability).toEqual({ ...unreachable, sinceUnixMs: NOW - 60_000 });
+  });
+});

@@ -1,0 +1,255 @@
+/**
+ * Views of hosts and clusters for the screen. Each observation has its time. Old values are null, and appear
+ * separately as last known values.
+ */
+import type { HostSample } from '../../../../cluster-node/contract/sample.ts';
+import { networkOf, nodeAddressesOf } from '../../../contract/host-network.ts';
+import type { ClusterView, Failure, HostAddress, HostFacts, HostView, NodeView } from '../../../contract/model.ts';
+import { sayDamagedKeys, underLaterAuthority } from '../../state/certificates/pure/keys-state.ts';
+import { remediesOf, textOf } from '../../state/failures/pure/advice.ts';
+import { alertsOf, dutyCautions } from './alerts.ts';
+import { backupCautions, backupsViewOf } from './backups-view.ts';
+import { cautionsOf, driveCautions } from './cautions.ts';
+import { clientsOf } from './clients-view.ts';
+import { healthOf } from './cluster-health.ts';
+import {
+  behindOf,
+  type ClusterStatus,
+  clusterStatusOf,
+  conditionOf,
+  headOf,
+  writesPerSecondOf,
+} from './cluster-status.ts';
+import { diagnosesOf } from './diagnoses.ts';
+import { leaderSiteOf } from './leader-site.ts';
+import { heardBy, positionOf } from './log-position.ts';
+import { hasLostMajority } from './lost-quorum.ts';
+import { maintenanceCautions, maintenanceOf } from './maintenance.ts';
+import type { MemberStatus } from './member-status.ts';
+import { nextStepsOf } from './next-steps.ts';
+import { FRESH_MS, isObstacle, type ObservedCluster } from './observed-cluster.ts';
+import { ownChangeOf } from './own-change.ts';
+import { survivalNow } from './survival.ts';
+import { unfinishedOf } from './unfinished.ts';
+import { hasUnrecordedMembers, sayUnmanaged } from './unmanaged.ts';
+import { verdictOf } from './verdict.ts';
+import { wayOutOf } from './way-out.ts';
+
+export interface HostObservation {
+  readonly sample: HostSample;
+  /** On the engine's clock. */
+  readonly observedAtUnixMs: number;
+}
+
+export interface HostInput {
+  readonly nowUnixMs: number;
+  readonly host: HostAddress & {
+    readonly hostId: string;
+    readonly origin: HostView['origin'];
+    readonly facts: HostFacts | null;
+  };
+  /** State of the SSH connection. It may look fine for a while after the host has become silent. */
+  readonly reachability: HostView['reachability'];
+  /**
+   * Why the host counts as silent: its agent does not answer or cannot run. null: the agent answers, or none is
+   * needed.
+   */
+  readonly silence: Failure | null;
+  /** The last observation, even if it is old. null: never sampled. */
+  readonly observation: HostObservation | null;
+  readonly clockOffsetMs: number | null;
+  readonly nodeIds: readonly string[];
+}
+
+export function hostView(input: HostInput): HostView {
+  const { host, observation } = input;
+  const fresh = observation !== null && input.nowUnixMs - observation.observedAtUnixMs <= FRESH_MS;
+  return {
+    hostId: host.hostId,
+    name: host.name,
+    address: host.address,
+    port: host.port,
+    user: host.user,
+    auth: host.auth,
+    alias: host.alias,
+    via: host.via,
+    transport: host.transport,
+    ...(host.labels && { labels: host.labels }),
+    ...networkOf(host),
+    origin: host.origin,
+    facts: host.facts,
+    reachability: reachabilityOf(input),
+    sample: fresh ? observation.sample : null,
+    sampledAtUnixMs: fresh ? observation.observedAtUnixMs : null,
+    lastKnown:
+      fresh || observation === null ? null : { sample: observation.sample, atUnixMs: observation.observedAtUnixMs },
+    clockOffsetMs: input.clockOffsetMs,
+    nodeIds: [...input.nodeIds],
+  };
+}
+
+/**
+ * A silent host is unreachable, even if its connection still looks fine. It counts as unreachable since its last
+ * sample. Hosts without a node send no samples.
+ */
+function reachabilityOf({ reachability, silence, observation, nodeIds }: HostInput): HostView['reachability'] {
+  const isReachable = reachability.state === 'reachable';
+  if (isReachable && silence === null) return reachability;
+  if (isReachable && silence !== null && isObstacle(silence)) return { ...reachability, failure: silence };
+  const heardAtUnixMs = nodeIds.length > 0 ? observation?.observedAtUnixMs : undefined;
+  const sinceUnixMs = heardAtUnixMs ?? reachability.sinceUnixMs;
+  if (!isReachable) return { ...reachability, sinceUnixMs };
+  return { state: 'unknown', sinceUnixMs, offeredKey: null, failure: silence };
+}
+
+export function clusterView(observed: ObservedCluster): ClusterView {
+  const status = clusterStatusOf(observed);
+  const { cluster } = observed;
+  const samples = status.members.flatMap((member) => member.sample ?? []);
+  const slowest = samples
+    .filter((sample) => sample.fsyncLatency.p99Ms !== null)
+    .sort((a, b) => (b.fsyncLatency.p99Ms ?? 0) - (a.fsyncLatency.p99Ms ?? 0))[0];
+  // The cluster's median cannot be computed from the nodes' medians. So this shows the median of the busiest node, and
+  // the highest 99th percentile.
+  const busiest = samples.toSorted((a, b) => b.commitLatency.count - a.commitLatency.count)[0];
+  const alerts = alertsOf(status);
+  const maintenance = maintenanceOf(status);
+  const cautions = [
+    ...maintenanceCautions(status),
+    ...cautionsOf(status),
+    ...driveCautions(status),
+    ...backupCautions(status),
+    ...dutyCautions(status, alerts),
+  ];
+  const survival = survivalNow(status);
+  const leaderSite = leaderSiteOf(status);
+  const unfinished = [
+    ...(status.runningChange ? [] : unfinishedOf(status)),
+    ...sayUnmanaged(status),
+    ...sayDamagedKeys(status),
+  ];
+  return {
+    clusterId: cluster.clusterId,
+    name: cluster.name,
+    origin: cluster.origin,
+    createdAtUnixMs: cluster.createdAtUnixMs,
+    generationNumber: cluster.generation?.number ?? 1,
+    lifecycle: cluster.lifecycle,
+    place: cluster.place,
+    heartbeatMs: cluster.heartbeatMs,
+    electionTimeoutMs: cluster.electionTimeoutMs,
+    settings: cluster.settings ?? {},
+    ...(cluster.duties?.proxy && { proxy: cluster.duties.proxy }),
+    ...(cluster.lastApplied && { lastApplied: cluster.lastApplied }),
+    ...verdictView(status),
+    quorum: quorumView(status),
+    leader: leaderView(status),
+    writesPerSecond: writesPerSecondOf(status),
+    commitP50Ms: busiest?.commitLatency.p50Ms ?? null,
+    commitP99Ms: largest(samples.map((sample) => sample.commitLatency.p99Ms)),
+    fsyncP99Ms: slowest?.fsyncLatency.p99Ms ?? null,
+    fsyncP99NodeId: slowest?.nodeId ?? null,
+    decidedUpTo: headOf(status.members),
+    nodes: status.members.map((member) => nodeView(member, status)),
+    faults: [...observed.faults],
+    certificatesExpireAtUnixMs: status.certificatesExpireAtUnixMs,
+    ...(observed.keys && {
+      keys: underLaterAuthority(status.members, observed.keys)
+        ? { authorityKey: 'missing', replacement: null }
+        : { authorityKey: observed.keys.authorityKey, replacement: observed.keys.replacement },
+    }),
+    ...(alerts && { alerts }),
+    backups: backupsViewOf(status),
+    ...(cautions.length > 0 && { cautions }),
+    ...(survival.length > 0 && { survival }),
+    ...(leaderSite && { leaderSite }),
+    ...(maintenance && { maintenance }),
+    unfinished: unfinished.map(textOf),
+    ...remediesOf(unfinished),
+    ...(hasUnrecordedMembers(status) && { hasUnrecordedMembers: true }),
+    ...(hasLostMajority(status) && { hasLostMajority: true }),
+    leaving: observed.leaving.map(({ nodeId, name, hostId }) => ({ nodeId, name, hostId })),
+  };
+}
+
+function verdictView(
+  status: ClusterStatus,
+): Pick<ClusterView, 'health' | 'clients' | 'diagnoses' | 'wayOut' | 'change'> {
+  const [health, diagnoses, change] = [healthOf(status), diagnosesOf(status), ownChangeOf(status)];
+  const wayOut = wayOutOf(status, diagnoses);
+  return {
+    health: { ...health, ...remediesOf([{ remedies: status.runningChange ? [] : repairsOf(status) }, health]) },
+    clients: clientsOf(status),
+    diagnoses,
+    ...(wayOut && { wayOut }),
+    ...(change && { change: { state: change.state, text: textOf(change.advice), ...remediesOf([change.advice]) } }),
+  };
+}
+
+function nodeView(member: MemberStatus, status: ClusterStatus): NodeView {
+  const labels = status.hosts.get(member.hostId)?.labels;
+  return {
+    nodeId: member.nodeId,
+    memberSlot: member.memberSlot,
+    name: member.name,
+    standing: member.standing,
+    hostId: member.hostId,
+    ...nodeAddressesOf(member),
+    peerPort: member.peerPort,
+    clientPort: member.clientPort,
+    ...(member.dataFolder && { dataFolder: member.dataFolder }),
+    ...(labels && { labels }),
+    service: member.service,
+    sample: member.sample,
+    observedAtUnixMs: member.observation?.observedAtUnixMs ?? null,
+    lastKnown: lastKnownOf(member),
+    condition: shownCondition(member, status),
+    ...(status.vouchedFor.includes(member.memberSlot) && { isVouchedFor: true }),
+    ...(member.sample && { position: positionOf(member, status) }),
+    hears: heardBy(member, status),
+    behindSlots: behindOf(member, status),
+    writesPerSecond: member.sample ? (member.observation?.writesPerSecond ?? null) : null,
+  };
+}
+
+/** A node that fails at every start is not "starting". */
+function shownCondition(member: MemberStatus, { leader }: ClusterStatus): NodeView['condition'] {
+  const condition = conditionOf(member, leader);
+  const { exitReason, restarts = 0 } = member.service ?? {};
+  return condition === 'starting' && exitReason !== undefined && exitReason !== 'signal' && restarts > 1
+    ? 'failed'
+    : condition;
+}
+
+function lastKnownOf({ fresh, observation }: MemberStatus): NodeView['lastKnown'] {
+  if (fresh || observation === null) return null;
+  const { service, sample, writesPerSecond } = observation;
+  return { service, sample, writesPerSecond };
+}
+
+function quorumView(status: ClusterStatus): ClusterView['quorum'] {
+  const working = status.working.length + status.vouchedFor.length;
+  return {
+    voters: status.voters.length,
+    size: status.quorumSize,
+    working,
+    tolerates: verdictOf(status).situation.quorum.hasQuorum === null ? null : working - status.quorumSize,
+  };
+}
+
+function leaderView(status: ClusterStatus): ClusterView['leader'] {
+  const { leader, members, leaderSinceUnixMs } = status;
+  const node = members.find((member) => member.memberSlot === leader?.memberSlot);
+  if (!leader || !node) return null;
+  return { ...leader, nodeId: node.nodeId, sinceUnixMs: leaderSinceUnixMs };
+}
+
+function largest(figures: readonly (number | null)[]): number | null {
+  const known = figures.filter((figure) => figure !== null);
+  return known.length === 0 ? null : Math.max(...known);
+}
+
+/** Without the recovery, which `hasLostMajority` offers. */
+function repairsOf(status: ClusterStatus) {
+  return remediesOf(nextStepsOf(status)).remedies?.filter(({ kind }) => kind !== 'recoverCluster');
+}

@@ -1,0 +1,102 @@
+/** What to do first. Without a quorum, that is the least that brings it back. Pure. */
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { mainCauseOf } from '../../../../cluster-node/judgement/headline.ts';
+import { conditions } from '../../../../cluster-node/judgement/judge.ts';
+import type { Diagnosis } from '../../../contract/diagnoses.ts';
+import type { ClusterView } from '../../../contract/model.ts';
+import { type Advice, advice, joined, nextStepOf, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
+import type { ClusterStatus } from './cluster-status.ts';
+import { adviceFor } from './diagnoses.ts';
+import { CutLinks, quorumConnected } from './links.ts';
+import { type MemberStatus, votes } from './member-status.ts';
+import { holdingFaults } from './observed-cluster.ts';
+import { ownChangeOf } from './own-change.ts';
+import { verdictOf } from './verdict.ts';
+
+type Cure = 'healFaults' | 'startNode' | 'restartNode';
+
+/** The least disruptive first. */
+const COMBINATIONS: readonly (readonly Cure[])[] = [
+  [],
+  ['healFaults'],
+  ['startNode'],
+  ['startNode', 'healFaults'],
+  ['restartNode'],
+  ['restartNode', 'healFaults'],
+  ['startNode', 'restartNode'],
+  ['startNode', 'restartNode', 'healFaults'],
+];
+
+/** undefined: there is nothing to do. */
+export function wayOutOf(status: ClusterStatus, diagnoses: readonly Diagnosis[]): ClusterView['wayOut'] {
+  const change = ownChangeOf(status);
+  // A node that was still joining is for the change to start.
+  const isJoining = (id: string) =>
+    status.members.some(({ nodeId, standing }) => nodeId === id && standing !== 'voter');
+  const isOnlyJoiners = diagnoses.every(({ nodeIds }) => nodeIds.length > 0 && nodeIds.every(isJoining));
+  const goesFirst =
+    (change?.state === 'interrupted' && isOnlyJoiners && verdictOf(status).level !== 'bad' && diagnoses.length > 0) ||
+    change?.state === 'blocking' ||
+    (change?.state === 'running' && (diagnoses.length === 0 || verdictOf(status).level !== 'bad'));
+  const repair = goesFirst ? null : firstRepair(status, diagnoses);
+  const next = repair ?? change?.advice;
+  return next === undefined
+    ? undefined
+    : { nextStep: textOf(next), ...remediesOf([next]), isOfChange: repair === null };
+}
+
+function firstRepair(status: ClusterStatus, diagnoses: readonly Diagnosis[]): Advice | null {
+  const verdict = verdictOf(status);
+  const back = verdict.situation.quorum.hasQuorum === false ? wayToQuorum(status, diagnoses) : null;
+  if (back !== null) return back;
+  const cause = mainCauseOf(verdict);
+  const isOfCause = ({ kind, nodeIds }: Diagnosis) =>
+    cause &&
+    kind === conditions[cause.condition].diagnosis?.[0] &&
+    (!cause.node || nodeIds.includes(cause.node.nodeId));
+  const ofClients = verdict.situation.quorum.hasQuorum
+    ? diagnoses.find(({ kind }) => kind === 'clientsFail')
+    : undefined;
+  const first = diagnoses.find(isOfCause) ?? ofClients ?? diagnoses[0];
+  if (first !== undefined) return nextStepOf(first);
+  const advised = verdict.findings.find(
+    ({ condition, health, node }) =>
+      health !== 'note' && !node && condition !== 'noMargin' && conditions[condition].advice,
+  );
+  return advised ? adviceFor(advised.condition, [], status) : null;
+}
+
+/** null: enough nodes run already, or nothing that the console can do is enough. */
+function wayToQuorum(status: ClusterStatus, diagnoses: readonly Diagnosis[]): Advice | null {
+  const cluster = status.cluster.name;
+  const voters = status.members.filter(({ standing }) => standing === 'voter');
+  // A start does not help a node whose data are refused or half restored. Its diagnosis then advises something else.
+  const advised = diagnoses.flatMap(({ remedies = [] }) => remedies);
+  const isCuredBy = (cure: Cure, { name, fresh, pausedBy, disabledBy }: MemberStatus) =>
+    cure === 'healFaults'
+      ? fresh && (pausedBy !== null || disabledBy.length > 0)
+      : advised.some(({ kind, node }) => kind === cure && node === name);
+  const cuts = holdingFaults(status.faults).flatMap(({ links, impairs }) => impairs?.links ?? links);
+  const enough = COMBINATIONS.find((cures) => {
+    const back = voters.filter((member) => votes(member) || cures.some((cure) => isCuredBy(cure, member)));
+    const cut = new CutLinks(cures.includes('healFaults') ? [] : cuts);
+    return (
+      quorumConnected(
+        back.map(({ memberSlot }) => memberSlot),
+        cut,
+        status.quorumSize,
+      ).length > 0
+    );
+  });
+  if (!enough?.length) return null;
+  return joined(
+    enough.map((kind) => {
+      if (kind === 'healFaults') return advice('Heal the injected faults.', { kind, cluster });
+      const names = voters.filter((member) => isCuredBy(kind, member)).map(({ name }) => name);
+      return advice(
+        `${kind === 'startNode' ? 'Start' : 'Restart'} ${listed(names)}.`,
+        ...names.map((node) => ({ kind, cluster, node })),
+      );
+    }),
+  );
+}

@@ -1,0 +1,31 @@
+/** The figures of the client port in the history. They are the same from samples and from flight records. */
+import { type ClientsSample, failuresIn, totalOf } from '../../../../cluster-node/contract/client-calls.ts';
+import type { ClientRates } from '../status/observed-cluster.ts';
+
+type Counted = ClientsSample['total'];
+
+/** The rates of what was counted since `before`. null: no time has passed. */
+export function clientRatesOf(now: Counted, spanMs: number, before?: Counted): ClientRates | null {
+  if (spanMs <= 0) return null;
+  const rate = (figure: (counted: Counted) => number) =>
+    ((figure(now) - (before ? figure(before) : 0)) * 1000) / spanMs;
+  return {
+    callsPerSecond: rate(({ calls }) => totalOf(calls)),
+    failedCallsPerSecond: rate(({ calls }) => failuresIn(calls)),
+    refusedHandshakesPerSecond: rate(({ refusedHandshakes }) => totalOf(refusedHandshakes)),
+    clientReceiveBytesPerSecond: rate(({ receivedBytes }) => receivedBytes),
+    clientSendBytesPerSecond: rate(({ sentBytes }) => sentBytes),
+  };
+}
+
+/** Adds up the running nodes. Unknown if the rates of one are, because a part would look like a drop. */
+export function clusterRatesOf(nodes: readonly (ClientRates | null)[]) {
+  const known = nodes.flatMap((rates) => rates ?? []);
+  const sum = (name: keyof ClientRates) =>
+    known.length === 0 || known.length < nodes.length ? null : known.reduce((total, rates) => total + rates[name], 0);
+  return {
+    callsPerSecond: sum('callsPerSecond'),
+    failedCallsPerSecond: sum('failedCallsPerSecond'),
+    refusedHandshakesPerSecond: sum('refusedHandshakesPerSecond'),
+  };
+}

@@ -1,0 +1,14 @@
+import { expect, it } from 'vitest';
+import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
+import { Observations } from './observations.ts';
+
+it('believes that a host has no nodes only after some samples, and while they are recent', () => {
+  const observations = new Observations();
+  const nodes: ReceivedSample['sample']['nodes'] = [];
+  const foundAt = (atUnixMs: number) => {
+    observations.take({ hostId: 'h', atUnixMs, sample: { nodes, host: { pressure: {} } } } as ReceivedSample);
+    return observations.nodesFoundOn('h', atUnixMs);
+  };
+  expect([1000, 2000, 4000].map(foundAt)).toEqual([null, null, []]);
+  expect(observations.nodesFoundOn('h', 9000)).toBeNull();
+});

@@ -1,0 +1,109 @@
+/** Answers the contract's calls about history. */
+
+import * as z from 'zod';
+import type { HistoryBatch, HistoryCatalogue, HistoryQuestion, HistoryStatus } from '../../../contract/history.ts';
+import { metricsOf, subjectKindOf, subjectKinds } from '../../../contract/metrics.ts';
+import type { Period } from '../../../contract/period.ts';
+import type { HostContext } from '../../hosts/registry/context.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import type { History } from './history.ts';
+import { openMetrics } from './open-metrics.ts';
+import { prometheusHistory } from './prometheus/prometheus-history.ts';
+import { PrometheusServer } from './prometheus/server.ts';
+import { queryHistory } from './query.ts';
+import { ROLLED_UP, SECONDS } from './store/tiers.ts';
+
+const SETTINGS = 'setting';
+const PROMETHEUS = 'prometheus';
+const prometheusSettingSchema = z.object({ url: z.string() });
+
+export interface HistoryParts extends Pick<HostContext, 'store' | 'clock'> {
+  readonly history: History;
+}
+
+/** Throws FailureError `noPrometheus`. */
+export async function answerHistory(parts: HistoryParts, question: HistoryQuestion): Promise<HistoryBatch> {
+  if (question.source === 'prometheus') return await askPrometheus(parts, question);
+  return queryHistory(parts.history, question, parts.clock());
+}
+
+export async function historyCatalogue(parts: HistoryParts): Promise<HistoryCatalogue> {
+  const { history } = parts;
+  const filed = (await history.store?.facts().catch(() => null))?.subjects ?? [];
+  const subjects = [...new Set([...filed, ...history.rings.subjects()])].sort();
+  return {
+    metrics: subjectKinds.flatMap((kind) =>
+      metricsOf(kind).map(([metric, { unit, help }]) => ({ kind, metric, unit, help })),
+    ),
+    subjects: subjects.flatMap((subject) => {
+      const kind = subjectKindOf(subject);
+      return kind === null ? [] : [{ subject, kind, name: nameOf(parts, subject) }];
+    }),
+  };
+}
+
+/** Saves the address after the server has answered. Throws FailureError `prometheusFailed`. */
+export async function setPrometheus({ store }: HistoryParts, url: string | null): Promise<{ version: string | null }> {
+  if (url === null) {
+    store.removeDocument(SETTINGS, PROMETHEUS);
+    return { version: null };
+  }
+  const version = await new PrometheusServer(url).version();
+  store.putDocument(SETTINGS, PROMETHEUS, { url });
+  return { version };
+}
+
+export function prometheusUrl(parts: HistoryParts): string | null {
+  return parts.store.getDocument(SETTINGS, PROMETHEUS, prometheusSettingSchema)?.url ?? null;
+}
+
+function askPrometheus(parts: HistoryParts, question: HistoryQuestion): Promise<HistoryBatch> {
+  const url = prometheusUrl(parts);
+  if (url === null)
+    throw new FailureError({
+      kind: 'noPrometheus',
+      message: 'No Prometheus server is set as a source of history.',
+      nextStep: "Set its address, or use this console's own history.",
+      remedies: [{ kind: 'setPrometheus' }],
+    });
+  return prometheusHistory(
+    new PrometheusServer(url),
+    question,
+    (hostId) => parts.store.getHost(hostId)?.address ?? null,
+  );
+}
+
+/** Yields OpenMetrics text in pieces. */
+export async function* exportHistory(parts: HistoryParts, period: Period): AsyncGenerator<string, void, void> {
+  const { history, clock } = parts;
+  const { subjects } = await historyCatalogue(parts);
+  yield* openMetrics({ history, subjects, ...period, nowUnixMs: clock() });
+}
+
+/** `path`: of the history file. */
+export async function historyStatus(parts: HistoryParts, path: string): Promise<HistoryStatus> {
+  const { history } = parts;
+  const facts = await history.store?.facts().catch(() => null);
+  const without = {
+    state: 'unusable',
+    notice: null,
+    droppedSeconds: 0,
+    waitingSeconds: 0,
+    lastFailure: null,
+  } as const;
+  return {
+    ...(history.store?.status ?? without),
+    lateBatches: history.lateBatches,
+    memoryBytes: history.rings.bytes,
+    file: facts ? { path, bytes: facts.bytes, oldestUnixMs: facts.oldestUnixMs } : null,
+    prometheusUrl: prometheusUrl(parts),
+    tiers: [SECONDS, ...ROLLED_UP].map(({ stepSeconds, keptSeconds }) => ({ stepSeconds, keptSeconds })),
+  };
+}
+
+/** Name of a subject for people. Its id, if it is no longer in the fleet. */
+function nameOf({ store }: HistoryParts, subject: string): string {
+  const [id = '', ...mount] = subject.split(':');
+  const name = store.getHost(id)?.name ?? store.getMember(id)?.name ?? store.getCluster(id)?.name ?? id;
+  return mount.length === 0 ? name : `${name}:${mount.join(':')}`;
+}

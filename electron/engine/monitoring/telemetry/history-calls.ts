@@ -1,0 +1,34 @@
+import { implement } from '@orpc/server';
+import { type FaultPeriod, type FaultPeriodsQuestion, historyCalls } from '../../../contract/history.ts';
+import {
+  answerHistory,
+  exportHistory,
+  type HistoryParts,
+  historyCatalogue,
+  historyStatus,
+  setPrometheus,
+} from './history-answers.ts';
+import type { Marks } from './marks.ts';
+import { liveSeries } from './series.ts';
+
+const os = implement(historyCalls);
+
+export interface HistoryCallParts extends HistoryParts {
+  readonly marks: Marks;
+  readonly historyPath: string;
+  readonly recordedFaults: (question: FaultPeriodsQuestion) => FaultPeriod[];
+}
+
+export function historyHandlers(parts: HistoryCallParts) {
+  const { history, historyPath, recordedFaults } = parts;
+  return os.router({
+    catalogue: os.catalogue.handler(() => historyCatalogue(parts)),
+    query: os.query.handler(({ input }) => answerHistory(parts, input)),
+    faults: os.faults.handler(({ input }) => recordedFaults(input)),
+    marks: os.marks.handler(({ input }) => parts.marks.list(input.clusterId)),
+    live: os.live.handler(({ input, signal }) => liveSeries({ history, ...input, signal })),
+    export: os.export.handler(({ input }) => exportHistory(parts, input)),
+    status: os.status.handler(() => historyStatus(parts, historyPath)),
+    setPrometheus: os.setPrometheus.handler(({ input }) => setPrometheus(parts, input.url)),
+  });
+}

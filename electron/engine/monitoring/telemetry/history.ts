@@ -1,0 +1,85 @@
+/**
+ * Records history. Once a second, on the whole second of the engine's clock, it writes the latest observation of each
+ * host and node to memory, and to the history file if there is one. Observations may be two sample intervals old,
+ * because each host sends its samples at different moments. With one interval, small delays would leave gaps. Older
+ * observations are a gap, until a late sample or a flight record fills it.
+ */
+import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
+import { figuresOf, figuresOfSample, type Moment, RECENT_MS } from './figures.ts';
+import type { Observations } from './observations.ts';
+import type { Frame } from './rings/frame.ts';
+import { Rings } from './rings/rings.ts';
+import type { HistoryStore } from './store/history-store.ts';
+
+/** Length of the history in memory: one hour. */
+export const HISTORY_SECONDS = 3600;
+/** Gaps are filled in chunks of this length, so that current samples can be written in between. */
+const FILLED_AT_ONCE_MS = 5 * 60_000;
+/** Late samples are added at most this often, because each time the charts get their whole period again. */
+const LATE_FILL_MS = 2500;
+
+export class History {
+  readonly rings = new Rings(HISTORY_SECONDS);
+  /** null: history is kept in memory only. */
+  readonly store: HistoryStore | null;
+  readonly #listeners = new Set<() => void>();
+  #late = 0;
+  readonly #lateFrames: Frame[] = [];
+  #lateFilledAtUnixMs = 0;
+  /** Counts the changes to past seconds in memory. */
+  fills = 0;
+
+  constructor(store: HistoryStore | null = null) {
+    this.store = store;
+  }
+
+  /** Records one second. `atUnixMs` is rounded down to a whole second. */
+  record(atUnixMs: number, moment: Moment): void {
+    this.append(figuresOf(atUnixMs, moment));
+    if (this.#lateFrames.length === 0 || Math.abs(atUnixMs - this.#lateFilledAtUnixMs) < LATE_FILL_MS) return;
+    this.#lateFilledAtUnixMs = atUnixMs;
+    // The store's status reports a file that cannot be written.
+    this.fill(this.#lateFrames.splice(0).sort((a, b) => a.atUnixMs - b.atUnixMs)).catch(() => {});
+  }
+
+  /** Keeps a sample whose second has been recorded without it. `observations` must have taken it. */
+  takeIfLate(received: ReceivedSample, observations: Pick<Observations, 'node'>): void {
+    if (received.atUnixMs < (this.rings.headUnixMs ?? 0) - RECENT_MS / 2)
+      this.#lateFrames.push(figuresOfSample(received, observations));
+  }
+
+  append(frame: Frame): void {
+    if (!this.rings.append(frame)) return;
+    this.store?.put(frame);
+    for (const listener of this.#listeners) listener();
+  }
+
+  /** Adds past seconds, oldest first, where nothing is known. Rejects with HistoryUnavailableError. */
+  async fill(frames: Iterable<Frame>): Promise<void> {
+    const pieceOf = ({ atUnixMs }: Frame) => Math.floor(atUnixMs / FILLED_AT_ONCE_MS);
+    const piece: Frame[] = [];
+    let isChanged = false;
+    for (const frame of frames) {
+      if (piece[0] !== undefined && pieceOf(piece[0]) !== pieceOf(frame)) await this.store?.fill(piece.splice(0));
+      piece.push(frame);
+      if (this.rings.fill(frame)) isChanged = true;
+    }
+    await this.store?.fill(piece);
+    if (isChanged) this.fills += 1;
+  }
+
+  /** Calls the listener after each recorded second. Returns a function that unsubscribes. */
+  onSecond(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** Counts batches with several seconds, which a subscription sends if its reader is slow. */
+  countLate(): void {
+    this.#late += 1;
+  }
+
+  get lateBatches(): number {
+    return this.#late;
+  }
+}

@@ -1,0 +1,45 @@
+import { expect, it } from 'vitest';
+import { type NodeSample, nodeGlanceSchema, type Sample } from '../../../../cluster-node/contract/sample.ts';
+import { observedExample } from '../status/observed-example.ts';
+import { Observations } from './observations.ts';
+
+const [example] = observedExample({ voters: 3 }).observations.values();
+if (!example?.sample) throw new Error('the example has a sample');
+const { service } = example;
+const commitLatency = { p50Ms: 2, p99Ms: 9, count: 40 };
+const sample: NodeSample = { ...example.sample, pid: service.pid ?? 0, decidedUpTo: 10, commitLatency };
+const glance = nodeGlanceSchema.parse({ ...sample, decidedUpTo: 20 });
+
+function take(observations: Observations, atUnixMs: number, node: NodeSample): void {
+  const whole = {
+    host: { pressure: {} },
+    capturedAtUnixMs: atUnixMs,
+    nodes: [{ service, node, hostFaults: [] }],
+  } as unknown as Sample;
+  observations.take({ hostId: 'h', sample: whole, atUnixMs, clockOffsetMs: 0, clockDoubtMs: 0 });
+}
+
+it('ends a wait by a glance, and keeps the percentiles of the last sample', async () => {
+  let ended = AbortSignal.abort();
+  const observations = new Observations((_, signal) => (ended = signal));
+  take(observations, 1000, sample);
+  const seen = () => observations.node(sample.nodeId)?.sample;
+  const wait = { clusterId: 'c', timeoutMs: 60_000, signal: new AbortController().signal };
+  const waiting = observations.waitFor(() => (seen()?.decidedUpTo === 20 ? seen() : null), wait);
+  expect(ended.aborted).toBe(false);
+  observations.takeGlance(glance, 1100);
+  expect(await waiting).toMatchObject({ decidedUpTo: 20, commitLatency });
+  expect(ended.aborted).toBe(true);
+});
+
+it('never goes back to something older, and takes no glance of another process', () => {
+  const observations = new Observations();
+  const decided = () => observations.node(sample.nodeId)?.sample?.decidedUpTo;
+  take(observations, 1000, sample);
+  observations.takeGlance(glance, 900);
+  observations.takeGlance({ ...glance, pid: glance.pid + 1 }, 1100);
+  expect(decided()).toBe(10);
+  observations.takeGlance(glance, 1200);
+  take(observations, 1150, sample);
+  expect(decided()).toBe(20);
+});

@@ -1,0 +1,200 @@
+/** The last observation of each host and node, and a way to wait for a certain one. */
+import { Patience } from '../../../../cluster-node/basics/patience.ts';
+import type { NodeGlance, NodeSample, ServiceState } from '../../../../cluster-node/contract/sample.ts';
+import { cpuReasons } from '../../../../cluster-node/judgement/host-troubles.ts';
+import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
+import { FRESH_MS, type NodeObservation } from '../status/observed-cluster.ts';
+import type { HostObservation } from '../status/views.ts';
+import { clientRatesOf } from './client-rates.ts';
+import { type DiskWait, diskWaitOf } from './disk-wait.ts';
+import { type CounterReading, ratePerSecond } from './rates.ts';
+import { type SlowSyncs, slowSyncIn, slowSyncsOf } from './slow-syncs.ts';
+
+export interface Wait {
+  readonly clusterId: string;
+  /** Counted from the last progress. */
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
+  /** Asked after each observation. */
+  readonly hasProgressed?: () => boolean;
+  /** See `Signs`. */
+  readonly isSlow?: () => boolean;
+}
+
+/** A busy host may list its nodes later than it reports itself. */
+const LISTED_WITHIN_MS = 3000;
+const NOTHING_MEASURED = { p50Ms: null, p99Ms: null, count: 0 };
+const NO_PERCENTILES = { commitLatency: NOTHING_MEASURED, fsyncLatency: NOTHING_MEASURED, eventLoopLagMs: null };
+
+export class Observations {
+  readonly #hosts = new Map<string, HostObservation>();
+  readonly #listed = new Map<string, { nodeIds: string[]; sinceUnixMs: number }>();
+  readonly #nodes = new Map<string, NodeObservation>();
+  /** Keyed by node: when a call about its service was last answered. */
+  readonly #answeredAtUnixMs = new Map<string, number>();
+  readonly #counters = new Map<string, CounterReading & Pick<NodeSample, 'clients'>>();
+  readonly #diskWaits = new Map<string, DiskWait>();
+  readonly #slowSyncs = new Map<string, SlowSyncs | null>();
+  readonly #waiting = new Set<() => void>();
+  readonly #onWait: (clusterId: string, ended: AbortSignal) => void;
+
+  /** `onWait` is called when somebody begins to wait for news of a cluster. */
+  constructor(onWait: (clusterId: string, ended: AbortSignal) => void = () => undefined) {
+    this.#onWait = onWait;
+  }
+
+  take(received: ReceivedSample): void {
+    const { hostId, sample, atUnixMs } = received;
+    const nodeIds = sample.nodes.map(({ service }) => service.nodeId);
+    if (this.#listed.get(hostId)?.nodeIds.join() !== nodeIds.join())
+      this.#listed.set(hostId, { nodeIds, sinceUnixMs: atUnixMs });
+    this.#hosts.set(hostId, { sample: sample.host, observedAtUnixMs: atUnixMs });
+    const isHostBusy = cpuReasons(sample.host).length > 0;
+    for (const { service, node, isMute } of sample.nodes) {
+      // The sample is older than the answer to a call.
+      if (atUnixMs <= (this.#answeredAtUnixMs.get(service.nodeId) ?? 0)) continue;
+      // A command that has just started has never heard the node that is frozen.
+      const { answeredPid = isMute ? service.pid : null } = this.#nodes.get(service.nodeId) ?? {};
+      this.#nodes.set(service.nodeId, {
+        service,
+        sample: node,
+        answeredPid: node?.pid ?? answeredPid,
+        observedAtUnixMs: atUnixMs,
+        ...this.#rates(service.nodeId, node, sample.capturedAtUnixMs),
+        ...(isHostBusy && { isHostBusy }),
+        ...(node && { isDiskHanging: this.#isDiskHanging(node, atUnixMs), ...this.#slowSync(node) }),
+      });
+    }
+    this.#wakeWaiting();
+  }
+
+  /** Brings the last observation of a running node up to date. Its percentiles and rates stay until the next sample. */
+  takeGlance(glance: NodeGlance, askedAtUnixMs: number): void {
+    const { nodeId, pid } = glance;
+    const known = this.#nodes.get(nodeId);
+    if (known?.service.state !== 'running' || known.service.pid !== pid) return;
+    if (askedAtUnixMs <= known.observedAtUnixMs) return;
+    this.#answeredAtUnixMs.set(nodeId, askedAtUnixMs);
+    const sample = { ...(known.sample ?? NO_PERCENTILES), ...glance };
+    this.#nodes.set(nodeId, { ...known, sample, answeredPid: pid, observedAtUnixMs: askedAtUnixMs });
+    this.#wakeWaiting();
+  }
+
+  #wakeWaiting(): void {
+    for (const wake of this.#waiting) wake();
+  }
+
+  /**
+   * Records the state of a service from the answer to a call. Replaces earlier observations, and samples that were
+   * taken earlier but arrive later. The node's own state is unknown until its next sample.
+   */
+  takeAnswer(service: ServiceState, atUnixMs: number): void {
+    const { nodeId } = service;
+    const answeredPid = this.#nodes.get(nodeId)?.answeredPid ?? null;
+    this.#counters.delete(nodeId);
+    this.#answeredAtUnixMs.set(nodeId, atUnixMs);
+    const seen = { service: { ...service, work: null }, sample: null, observedAtUnixMs: atUnixMs };
+    this.#nodes.set(nodeId, { ...seen, answeredPid, writesPerSecond: null });
+  }
+
+  #rates(
+    nodeId: string,
+    node: NodeSample | null,
+    capturedAtUnixMs: number,
+  ): Pick<NodeObservation, 'writesPerSecond' | 'clientRates'> {
+    const before = this.#counters.get(nodeId) ?? null;
+    // The counters stay, so that the next rate covers this gap.
+    if (node === null) return { writesPerSecond: null };
+    const life = `${node.pid}/${node.startedAtUnixMs}`;
+    const now = { life, total: node.writesTotal, atUnixMs: capturedAtUnixMs, clients: node.clients };
+    this.#counters.set(nodeId, now);
+    const clientRates =
+      before?.life === life &&
+      before.clients &&
+      now.clients &&
+      clientRatesOf(now.clients.total, now.atUnixMs - before.atUnixMs, before.clients.total);
+    return { writesPerSecond: ratePerSecond(before, now), ...(clientRates && { clientRates }) };
+  }
+
+  #isDiskHanging(node: NodeSample, atUnixMs: number): boolean {
+    const wait = diskWaitOf(this.#diskWaits.get(node.nodeId) ?? null, node, atUnixMs);
+    this.#diskWaits.set(node.nodeId, wait);
+    return wait.isHanging;
+  }
+
+  #slowSync({ nodeId, fsyncLatency }: NodeSample): Pick<NodeObservation, 'slowSyncMs'> {
+    const syncs = slowSyncsOf(this.#slowSyncs.get(nodeId) ?? null, fsyncLatency);
+    this.#slowSyncs.set(nodeId, syncs);
+    return slowSyncIn(syncs);
+  }
+
+  host(hostId: string): HostObservation | null {
+    return this.#hosts.get(hostId) ?? null;
+  }
+
+  /** The nodes that the host has listed for some samples. null: unknown. */
+  nodesFoundOn(hostId: string, nowUnixMs: number): readonly string[] | null {
+    const [seen, listed] = [this.#hosts.get(hostId), this.#listed.get(hostId)];
+    if (!seen || !listed || nowUnixMs - seen.observedAtUnixMs > FRESH_MS) return null;
+    return seen.observedAtUnixMs - listed.sinceUnixMs >= LISTED_WITHIN_MS ? listed.nodeIds : null;
+  }
+
+  node(nodeId: string): NodeObservation | null {
+    return this.#nodes.get(nodeId) ?? null;
+  }
+
+  /** Keyed by node id, including old ones. */
+  get nodes(): ReadonlyMap<string, NodeObservation> {
+    return this.#nodes;
+  }
+
+  /**
+   * Calls `probe` now and after each observation until it returns something other than null, and returns that. Returns
+   * null after `timeoutMs`. Rejects with the signal's reason if it aborts.
+   */
+  waitFor<T>(probe: () => T | null, at: Wait): Promise<T | null> {
+    at.signal.throwIfAborted();
+    const first = probe();
+    if (first !== null) return Promise.resolve(first);
+    return new Promise((resolve, reject) => {
+      const ended = new AbortController();
+      const stop = () => {
+        ended.abort();
+        patience.stop();
+        this.#waiting.delete(wake);
+        at.signal.removeEventListener('abort', abort);
+      };
+      const abort = () => {
+        stop();
+        reject(at.signal.reason);
+      };
+      const wake = () => {
+        const found = probe();
+        if (found === null) return void (at.hasProgressed?.() && patience.progress());
+        stop();
+        resolve(found);
+      };
+      this.#waiting.add(wake);
+      const onLate = () => {
+        stop();
+        resolve(null);
+      };
+      const patience = new Patience(at.timeoutMs, onLate, at);
+      at.signal.addEventListener('abort', abort);
+      this.#onWait(at.clusterId, ended.signal);
+    });
+  }
+
+  forgetHost(hostId: string): void {
+    this.#hosts.delete(hostId);
+    this.#listed.delete(hostId);
+  }
+
+  forgetNode(nodeId: string): void {
+    this.#nodes.delete(nodeId);
+    this.#counters.delete(nodeId);
+    this.#diskWaits.delete(nodeId);
+    this.#slowSyncs.delete(nodeId);
+    this.#answeredAtUnixMs.delete(nodeId);
+  }
+}

@@ -1,0 +1,100 @@
+/** Answers queries for any period: from memory, from the file, or both. */
+
+import { downsample, type RawColumns } from '../../../contract/downsample.ts';
+import type { HistoryBatch, HistoryQuestion } from '../../../contract/history.ts';
+import type { Period } from '../../../contract/period.ts';
+import type { History } from './history.ts';
+import { OLDEST_SECONDS, SECONDS, type Tier, tierFor } from './store/tiers.ts';
+
+/**
+ * Uses the finest tier that covers the period, and returns at most `maxPoints` rows. If the file cannot be read,
+ * returns what is in memory, with a notice.
+ */
+export async function queryHistory(
+  history: History,
+  question: HistoryQuestion,
+  nowUnixMs: number,
+): Promise<HistoryBatch> {
+  const { tier, ...period } = keptPeriod(history, question, nowUnixMs);
+  const selection = { keys: question.keys, ...period };
+  if (tier.name !== 'seconds' && history.store) {
+    try {
+      const { maxPoints, mean } = question;
+      const columns = await history.store.steps({ ...selection, tier, mean, maxPoints });
+      return { ...columns, resolutionMs: tier.stepSeconds * 1000, source: 'own', notice: null };
+    } catch (error) {
+      return inMemory(history, question, { ...selection, notice: reasonOf(error) });
+    }
+  }
+  return ofSeconds(history, question, selection);
+}
+
+/**
+ * The requested period in whole Unix seconds, both inclusive, and the tier to use. Starts no earlier than the oldest
+ * stored data, because the columns are as long as the period.
+ */
+export function keptPeriod(
+  { store }: Pick<History, 'store'>,
+  asked: Period,
+  nowUnixMs: number,
+): { readonly from: number; readonly to: number; readonly tier: Tier } {
+  const now = Math.floor(nowUnixMs / 1000);
+  const oldest = now - (store ? OLDEST_SECONDS : SECONDS.keptSeconds);
+  const from = Math.max(oldest, Math.floor(asked.fromUnixMs / 1000));
+  const to = Math.max(from, Math.min(now, Math.floor(asked.toUnixMs / 1000)));
+  return { from, to, tier: tierFor(now - from) };
+}
+
+interface Selection {
+  readonly keys: readonly string[];
+  /** Unix seconds. Both ends are inclusive. */
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Reads everything since the engine started from memory, and the time before that from the file. */
+async function ofSeconds(history: History, question: HistoryQuestion, selection: Selection): Promise<HistoryBatch> {
+  const { columns, notice } = await everySecond(history, selection);
+  const points = downsample(columns, question.maxPoints, question.mean);
+  return { ...points, resolutionMs: SECONDS.stepSeconds * 1000, source: 'own', notice };
+}
+
+/** `notice`: why the time before the engine's start is missing. null: it is complete. */
+export async function everySecond(
+  history: History,
+  selection: Selection,
+): Promise<{ readonly columns: RawColumns; readonly notice: string | null }> {
+  const columns = ringColumns(history, selection);
+  const covered = (history.rings.firstUnixMs ?? Number.POSITIVE_INFINITY) / 1000;
+  if (selection.from >= covered || !history.store) return { columns, notice: null };
+  try {
+    const before = { keys: selection.keys, from: selection.from, to: Math.min(selection.to, covered - 1) };
+    for (const [key, values] of await history.store.seconds(before)) columns.series.get(key)?.set(values, 0);
+    return { columns, notice: null };
+  } catch (error) {
+    return { columns, notice: reasonOf(error) };
+  }
+}
+
+function inMemory(
+  history: History,
+  question: HistoryQuestion,
+  selection: Selection & { readonly notice: string },
+): HistoryBatch {
+  const held = Math.max(selection.from, selection.to - history.rings.capacity + 1);
+  const points = downsample(ringColumns(history, { ...selection, from: held }), question.maxPoints, question.mean);
+  return { ...points, resolutionMs: 1000, source: 'own', notice: selection.notice };
+}
+
+function ringColumns({ rings }: History, { keys, from, to }: Selection): RawColumns {
+  const length = to - from + 1;
+  return {
+    atUnixMs: Float64Array.from({ length }, (_, at) => (from + at) * 1000),
+    series: new Map(keys.map((key) => [key, rings.values(key, from * 1000, length)])),
+  };
+}
+
+function reasonOf(error: unknown): string {
+  const why = error instanceof Error ? error.message : String(error);
+  return `Only what is in memory is shown: the history file cannot be read (${why}).`;
+}

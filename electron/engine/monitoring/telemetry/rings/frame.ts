@@ -1,0 +1,37 @@
+/** All figures of one second: a row of values for each observed host, disk, node and cluster. */
+import { type SubjectKind, subjectKindOf } from '../../../../contract/metrics.ts';
+import { layoutOf } from './row-layout.ts';
+
+export interface FrameRow {
+  readonly subject: string;
+  readonly kind: SubjectKind;
+  /** One value per metric, in the contract's order. NaN: unknown. */
+  readonly values: Float64Array;
+}
+
+export class Frame {
+  /** Milliseconds since 1970, a whole second on the engine's clock. */
+  readonly atUnixMs: number;
+  readonly rows: FrameRow[] = [];
+
+  constructor(atUnixMs: number) {
+    this.atUnixMs = Math.floor(atUnixMs / 1000) * 1000;
+  }
+
+  /**
+   * Adds the figures of a subject. Missing ones and null are unknown. Throws if the subject or a metric does not
+   * exist.
+   */
+  put(subject: string, figures: Readonly<Record<string, number | null | undefined>>): void {
+    const kind = subjectKindOf(subject);
+    if (kind === null) throw new Error(`there are no series of "${subject}"`);
+    const layout = layoutOf(kind);
+    const values = new Float64Array(layout.fields.length).fill(Number.NaN);
+    for (const [metric, value] of Object.entries(figures)) {
+      const index = layout.indexOf(metric);
+      if (index === -1) throw new Error(`a ${kind} has no metric "${metric}"`);
+      if (value !== null && value !== undefined) values[index] = value;
+    }
+    this.rows.push({ subject, kind, values });
+  }
+}

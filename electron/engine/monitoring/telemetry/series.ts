@@ -1,0 +1,88 @@
+/** The subscription of charts: first the history of a time window, then one row per second. */
+import { clusterMetrics, hostMetrics, nodeMetrics, type SeriesBatch, seriesKey } from '../../../contract/series.ts';
+import type { FleetStore } from '../../state/store/store.ts';
+import type { History } from './history.ts';
+import { queryHistory } from './query.ts';
+
+/** Maximum number of rows for a chart. */
+export const MAX_POINTS = 600;
+/** After this many appended rows, the whole window is sent again. This limits the reader's memory. */
+const APPENDS_BEFORE_RESET = 300;
+
+export interface SeriesRequest {
+  readonly history: History;
+  readonly keys: readonly string[];
+  /** From 60,000 to 3,600,000. */
+  readonly windowMs: number;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface ClusterSeriesRequest extends Omit<SeriesRequest, 'history' | 'keys'> {
+  readonly clusterId: string;
+}
+
+/** The series of a cluster, its nodes and their hosts. Throws FailureError `notFound`. */
+export function clusterSeries(
+  { history, store }: { readonly history: History; readonly store: FleetStore },
+  { clusterId, ...request }: ClusterSeriesRequest,
+): AsyncGenerator<SeriesBatch, void, void> {
+  store.cluster(clusterId);
+  const members = store.listMembers(clusterId);
+  const hostIds = new Set(members.map(({ hostId }) => hostId));
+  const keys = [
+    ...clusterMetrics.map((metric) => seriesKey(clusterId, metric)),
+    ...members.flatMap(({ nodeId }) => nodeMetrics.map((metric) => seriesKey(nodeId, metric))),
+    ...[...hostIds].flatMap((hostId) => hostMetrics.map((metric) => seriesKey(hostId, metric))),
+  ];
+  return liveSeries({ history, keys, ...request });
+}
+
+/**
+ * A slow reader gets the missed seconds in one batch. If there are too many, it gets the whole window again. So
+ * nothing queues up.
+ */
+export async function* liveSeries(request: SeriesRequest): AsyncGenerator<SeriesBatch, void, void> {
+  const { history, keys } = request;
+  const { rings } = history;
+  const seconds = Math.floor(request.windowMs / 1000);
+  let sentUpTo = rings.headUnixMs;
+  let appended = 0;
+  let { fills } = history;
+  yield await whole(request, sentUpTo);
+  while (await nextSecond(history, sentUpTo, request.signal)) {
+    const head = rings.headUnixMs ?? 0;
+    const missed = sentUpTo === null ? seconds : (head - sentUpTo) / 1000;
+    sentUpTo = head;
+    appended += missed;
+    if (missed > 1) history.countLate();
+    if (appended > APPENDS_BEFORE_RESET || missed < 0 || fills !== history.fills) {
+      fills = history.fills;
+      appended = 0;
+      yield await whole(request, head);
+    } else yield { reset: false, ...rings.columns(keys, missed) };
+  }
+}
+
+async function whole({ history, keys, windowMs }: SeriesRequest, headUnixMs: number | null): Promise<SeriesBatch> {
+  if (headUnixMs === null) return { reset: true, notice: null, ...history.rings.columns(keys, 0) };
+  const fromUnixMs = headUnixMs - windowMs + 1000;
+  const question = { keys: [...keys], fromUnixMs, toUnixMs: headUnixMs, maxPoints: MAX_POINTS, mean: false };
+  const { atUnixMs, series, notice } = await queryHistory(history, { ...question, source: 'own' }, headUnixMs);
+  return { reset: true, notice, atUnixMs, series };
+}
+
+/** Waits for a second after `afterUnixMs`. Returns false if the reader has left. */
+function nextSecond(history: History, afterUnixMs: number | null, signal: AbortSignal | undefined): Promise<boolean> {
+  if (signal?.aborted) return Promise.resolve(false);
+  if (history.rings.headUnixMs !== afterUnixMs) return Promise.resolve(true);
+  return new Promise((resolve) => {
+    const end = (more: boolean) => {
+      unsubscribe();
+      signal?.removeEventListener('abort', left);
+      resolve(more);
+    };
+    const left = () => end(false);
+    const unsubscribe = history.onSecond(() => end(true));
+    signal?.addEventListener('abort', left);
+  });
+}

@@ -1,0 +1,30 @@
+/** Tells from a node's successive samples whether its disk is slow. Pure. */
+import { SLOW_SYNC_MS } from '../../../../cluster-node/contract/conditions.ts';
+import type { Latency } from '../../../../cluster-node/contract/sample.ts';
+
+/** One slow second says nothing about the next. */
+const SLOW_SAMPLES = 3;
+/** After this many samples without a sync, the speed of the disk is unknown. */
+const IDLE_SAMPLES = 15;
+
+export interface SlowSyncs {
+  /** Slow samples in a row, without those in which no sync ended. */
+  readonly samples: number;
+  readonly idleSamples: number;
+  /** The last median. */
+  readonly tookMs: number;
+}
+
+/** `before`: the result for the node's previous sample. null: its syncs are not slow. */
+export function slowSyncsOf(before: SlowSyncs | null, { p50Ms }: Latency): SlowSyncs | null {
+  if (p50Ms === null)
+    return before === null || before.idleSamples >= IDLE_SAMPLES
+      ? null
+      : { ...before, idleSamples: before.idleSamples + 1 };
+  return p50Ms < SLOW_SYNC_MS ? null : { samples: (before?.samples ?? 0) + 1, idleSamples: 0, tookMs: p50Ms };
+}
+
+/** The field of an observation. Empty unless the disk has been slow for long enough. */
+export function slowSyncIn(syncs: SlowSyncs | null): { slowSyncMs?: number } {
+  return syncs !== null && syncs.samples >= SLOW_SAMPLES ? { slowSyncMs: syncs.tookMs } : {};
+}

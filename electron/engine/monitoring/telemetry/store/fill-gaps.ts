@@ -1,0 +1,72 @@
+/** Adds past seconds to the history file. Known values stay. */
+import type { DatabaseSync } from 'node:sqlite';
+import type { SubjectKind } from '../../../../contract/metrics.ts';
+import { layoutOf, type RowLayout } from '../rings/row-layout.ts';
+import { type PackedRow, packRows, rowsIn } from './packed-second.ts';
+import { Rollup } from './rollup.ts';
+import { ROLLED_UP, SECONDS, type Tier } from './tiers.ts';
+
+export interface PastSecond {
+  /** Unix seconds. */
+  readonly at: number;
+  readonly rows: Uint8Array;
+}
+
+interface File {
+  readonly database: DatabaseSync;
+  readonly kinds: ReadonlyMap<number, SubjectKind>;
+}
+
+/** Call it in a transaction, with all seconds of a minute at once. */
+export function fillGaps(file: File, seconds: readonly PastSecond[]): void {
+  const newest = Number(file.database.prepare('SELECT max(at) AS at FROM seconds').get()?.['at'] ?? 0);
+  fillSeconds(
+    file,
+    seconds.filter(({ at }) => at >= newest - SECONDS.keptSeconds),
+  );
+  for (const tier of ROLLED_UP) fillTier(file, tier, seconds);
+}
+
+function fillSeconds({ database, kinds }: File, seconds: readonly PastSecond[]): void {
+  const get = database.prepare('SELECT rows FROM seconds WHERE at = ?');
+  const put = database.prepare('INSERT OR REPLACE INTO seconds (at, rows) VALUES (?, ?)');
+  for (const { at, rows } of seconds) {
+    const stored = get.get(at)?.['rows'] as Uint8Array | undefined;
+    const merged = new Map([...(stored ? rowsIn(stored) : [])].map((row) => [row.subjectId, bytesOf(row)]));
+    for (const row of rowsIn(rows)) {
+      const kind = kinds.get(row.subjectId);
+      if (kind) merged.set(row.subjectId, filledRow(layoutOf(kind), merged.get(row.subjectId), row));
+    }
+    put.run(at, packRows(merged));
+  }
+}
+
+function fillTier({ database, kinds }: File, { name, stepSeconds }: Tier, seconds: readonly PastSecond[]): void {
+  const get = database.prepare(`SELECT row FROM ${name} WHERE subject_id = ? AND at = ?`);
+  const put = database.prepare(`INSERT OR REPLACE INTO ${name} (subject_id, at, row) VALUES (?, ?, ?)`);
+  for (const [begin, within] of Map.groupBy(seconds, ({ at }) => at - (at % stepSeconds)))
+    for (const [subjectId, rows] of Map.groupBy(
+      within.flatMap((second) => [...rowsIn(second.rows)]),
+      (row) => row.subjectId,
+    )) {
+      const kind = kinds.get(subjectId);
+      if (!kind || get.get(subjectId, begin) !== undefined) continue;
+      const rollup = new Rollup(layoutOf(kind));
+      for (const row of rows) rollup.add(row.view, row);
+      if (!rollup.isEmpty) put.run(subjectId, begin, rollup.toBytes());
+    }
+}
+
+function bytesOf({ view, at, rowBytes }: PackedRow): Uint8Array {
+  return new Uint8Array(view.buffer, view.byteOffset + at, rowBytes);
+}
+
+function filledRow(layout: RowLayout, known: Uint8Array | undefined, more: PackedRow): Uint8Array {
+  if (known === undefined) return bytesOf(more);
+  const place = { at: known.byteOffset, rowBytes: known.length };
+  const values = layout.filled(new DataView(known.buffer), place, layout.readAll(more.view, more));
+  if (values === null) return known;
+  const bytes = new Uint8Array(layout.rowBytes);
+  layout.write(values, new DataView(bytes.buffer), 0);
+  return bytes;
+}

@@ -1,0 +1,206 @@
+/**
+ * The history file. Each second is written in one transaction, and combined into rows for ten seconds and for one
+ * minute. Runs in the thread of thread-main.ts, because SQLite blocks while it waits for the disk. If the engine is
+ * killed, the next one combines the remaining seconds. They are kept longer than any unfinished interval.
+ */
+import type { DatabaseSync } from 'node:sqlite';
+import { type SubjectKind, subjectKindOf } from '../../../../contract/metrics.ts';
+import { layoutOf } from '../rings/row-layout.ts';
+import { fillGaps, type PastSecond } from './fill-gaps.ts';
+import { HistoryReader } from './history-reader.ts';
+import { openHistory, setAside } from './history-schema.ts';
+import { rowsIn } from './packed-second.ts';
+import { Rollup } from './rollup.ts';
+import { COARSEST_SECONDS, ROLLED_UP, SECONDS, type Tier } from './tiers.ts';
+
+/** Deletes old rows of only a few subjects at a time, so that each second is quick. */
+const PRUNED_AT_ONCE = 8;
+
+interface Subject {
+  readonly id: number;
+  readonly key: string;
+}
+
+interface OpenInterval {
+  readonly tier: Tier;
+  /** Start of the interval in Unix seconds. null: no data yet. */
+  begin: number | null;
+  readonly rollups: Map<number, Rollup>;
+}
+
+export interface HistoryFileOptions {
+  readonly path: string;
+  /** Milliseconds since 1970. */
+  readonly nowUnixMs: number;
+}
+
+export class HistoryFile {
+  readonly #path: string;
+  #database: DatabaseSync;
+  #reader: HistoryReader;
+  /** A message for the operator about the file. null: none. */
+  notice: string | null;
+  readonly #kinds = new Map<number, SubjectKind>();
+  /** Subjects that are not in the file yet, including those of seconds that could not be written. */
+  #news: Subject[] = [];
+  readonly #keys = new Map<number, string>();
+  readonly #intervals: readonly OpenInterval[] = ROLLED_UP.map((tier) => ({ tier, begin: null, rollups: new Map() }));
+  #pruneFrom = 0;
+
+  /** Throws if not even a new file can be created. */
+  constructor({ path, nowUnixMs }: HistoryFileOptions) {
+    this.#path = path;
+    const { database, setAside: why } = openHistory(path, nowUnixMs);
+    this.#database = database;
+    this.#reader = new HistoryReader(database);
+    this.notice = why;
+    this.#resume();
+  }
+
+  /** Numbers of the known subjects, by key. */
+  get subjects(): Map<string, number> {
+    const rows = this.#database.prepare('SELECT subject_id, key FROM subjects').all();
+    return new Map(rows.map((row) => [String(row['key']), Number(row['subject_id'])]));
+  }
+
+  get reader(): HistoryReader {
+    return this.#reader;
+  }
+
+  /** The unfinished interval of a subject, for queries that include the present. */
+  readonly open = (tierName: Tier['name'], subjectId: number): { begin: number; bytes: Uint8Array } | null => {
+    const interval = this.#intervals.find(({ tier }) => tier.name === tierName);
+    const rollup = interval?.rollups.get(subjectId);
+    return interval?.begin == null || !rollup || rollup.isEmpty
+      ? null
+      : { begin: interval.begin, bytes: rollup.toBytes() };
+  };
+
+  /** Writes one second in a transaction. `news`: subjects that appear for the first time. Throws SQLite's error. */
+  append(second: { atUnixMs: number; rows: Uint8Array; news: readonly Subject[] }): void {
+    const at = Math.floor(second.atUnixMs / 1000);
+    this.#writeWith(second.news, () => {
+      this.#database.prepare('INSERT OR REPLACE INTO seconds (at, rows) VALUES (?, ?)').run(at, second.rows);
+      this.#database.prepare('DELETE FROM seconds WHERE at < ?').run(at - SECONDS.keptSeconds);
+      for (const interval of this.#intervals) this.#writeIfOver(interval, at);
+      this.#prune(at);
+    });
+    for (const interval of this.#intervals) this.#take(interval, at, second.rows);
+  }
+
+  /** Adds past seconds where nothing is known. Throws SQLite's error. */
+  addPast({ seconds, news }: { seconds: readonly PastSecond[]; news: readonly Subject[] }): void {
+    this.#writeWith(news, () => fillGaps({ database: this.#database, kinds: this.#kinds }, seconds));
+  }
+
+  /** One transaction for the new subjects and the work. */
+  #writeWith(news: readonly Subject[], work: () => void): void {
+    for (const subject of news) this.#learn(subject);
+    this.#news.push(...news);
+    this.#transaction(() => {
+      const add = this.#database.prepare('INSERT OR REPLACE INTO subjects (subject_id, key, kind) VALUES (?, ?, ?)');
+      for (const { id, key } of this.#news) add.run(id, key, subjectKindOf(key));
+      work();
+    });
+    this.#news = [];
+  }
+
+  /** Renames a damaged file and creates a new one. Throws if that fails as well. */
+  replace(why: unknown, nowUnixMs: number): void {
+    try {
+      this.#database.close();
+    } catch {
+      // The file is being replaced anyway.
+    }
+    const aside = setAside(this.#path, nowUnixMs);
+    const { database } = openHistory(this.#path, nowUnixMs);
+    this.#database = database;
+    this.#reader = new HistoryReader(database);
+    this.notice = `The history file was damaged (${why instanceof Error ? why.message : String(why)}); it is kept as ${aside}.`;
+    this.#news = [...this.#keys].map(([id, key]) => ({ id, key }));
+    for (const interval of this.#intervals) {
+      interval.begin = null;
+      interval.rollups.clear();
+    }
+  }
+
+  close(): void {
+    this.#database.close();
+  }
+
+  /** Combines the seconds of intervals that were unfinished when the file was last written. */
+  #resume(): void {
+    for (const [key, id] of this.subjects) this.#learn({ id, key });
+    const last = this.#database.prepare('SELECT max(at) AS at FROM seconds').get()?.['at'];
+    if (last === null || last === undefined) return;
+    const from = Number(last) - (Number(last) % COARSEST_SECONDS);
+    const rows = this.#database.prepare('SELECT at, rows FROM seconds WHERE at >= ? ORDER BY at').all(from);
+    this.#transaction(() => {
+      for (const row of rows)
+        for (const interval of this.#intervals) {
+          this.#writeIfOver(interval, Number(row['at']));
+          this.#take(interval, Number(row['at']), row['rows'] as Uint8Array);
+        }
+    });
+  }
+
+  #learn({ id, key }: Subject): void {
+    const kind = subjectKindOf(key);
+    if (kind === null) return;
+    this.#kinds.set(id, kind);
+    this.#keys.set(id, key);
+  }
+
+  /** Writes the interval if `at` is after its end. */
+  #writeIfOver(interval: OpenInterval, at: number): void {
+    const { tier, begin, rollups } = interval;
+    if (begin === null || beginOf(tier, at) === begin) return;
+    const put = this.#database.prepare(`INSERT OR REPLACE INTO ${tier.name} (subject_id, at, row) VALUES (?, ?, ?)`);
+    for (const [subjectId, rollup] of rollups) if (!rollup.isEmpty) put.run(subjectId, begin, rollup.toBytes());
+  }
+
+  #take(interval: OpenInterval, at: number, rows: Uint8Array): void {
+    const begin = beginOf(interval.tier, at);
+    if (interval.begin !== begin) {
+      for (const [id, rollup] of interval.rollups) {
+        // The subject had no data in the last interval. If it returns, it is added again.
+        if (rollup.isEmpty) interval.rollups.delete(id);
+        else rollup.reset();
+      }
+      interval.begin = begin;
+    }
+    for (const row of rowsIn(rows)) {
+      const kind = this.#kinds.get(row.subjectId);
+      if (!kind) continue;
+      const rollup = interval.rollups.get(row.subjectId) ?? new Rollup(layoutOf(kind));
+      interval.rollups.set(row.subjectId, rollup);
+      rollup.add(row.view, row);
+    }
+  }
+
+  #prune(at: number): void {
+    const ids = [...this.#kinds.keys()];
+    for (const { name, keptSeconds } of ROLLED_UP) {
+      const drop = this.#database.prepare(`DELETE FROM ${name} WHERE subject_id = ? AND at < ?`);
+      for (let turn = 0; turn < Math.min(PRUNED_AT_ONCE, ids.length); turn++)
+        drop.run(ids[(this.#pruneFrom + turn) % ids.length] ?? 0, at - keptSeconds);
+    }
+    this.#pruneFrom = (this.#pruneFrom + PRUNED_AT_ONCE) % Math.max(1, ids.length);
+  }
+
+  #transaction(work: () => void): void {
+    this.#database.exec('BEGIN IMMEDIATE');
+    try {
+      work();
+      this.#database.exec('COMMIT');
+    } catch (error) {
+      // If the disk was full or failed, SQLite has already rolled back.
+      if (this.#database.isTransaction) this.#database.exec('ROLLBACK');
+      throw error;
+    }
+  }
+}
+
+function beginOf(tier: Tier, at: number): number {
+  return at - (at % tier.stepSeconds);
+}

@@ -1,0 +1,118 @@
+/** Reads columns from the history file. */
+import type { DatabaseSync } from 'node:sqlite';
+import { splitSeriesKey, subjectKindOf } from '../../../../contract/metrics.ts';
+import { layoutOf, type RowLayout } from '../rings/row-layout.ts';
+import { rowOf } from './packed-second.ts';
+import { readAspect } from './rollup.ts';
+import type { Tier } from './tiers.ts';
+
+export interface PeriodInSeconds {
+  /** Unix seconds. Both ends are inclusive. */
+  readonly from: number;
+  readonly to: number;
+}
+
+interface Located {
+  readonly key: string;
+  readonly subjectId: number;
+  readonly layout: RowLayout;
+  readonly index: number;
+}
+
+export class HistoryReader {
+  readonly #database: DatabaseSync;
+
+  constructor(database: DatabaseSync) {
+    this.#database = database;
+  }
+
+  /** One value per second. NaN: unknown. */
+  seconds(keys: readonly string[], { from, to }: PeriodInSeconds): Map<string, Float64Array> {
+    const columns = new Map(keys.map((key) => [key, new Float64Array(to - from + 1).fill(Number.NaN)]));
+    const located = this.#locate(keys);
+    const rows = this.#database.prepare('SELECT at, rows FROM seconds WHERE at BETWEEN ? AND ?').iterate(from, to);
+    for (const row of rows)
+      for (const { key, subjectId, layout, index } of located) {
+        const packed = rowOf(row['rows'] as Uint8Array, subjectId);
+        const column = columns.get(key);
+        if (packed && column) column[Number(row['at']) - from] = layout.read(packed.view, packed, index);
+      }
+    return columns;
+  }
+
+  /**
+   * Two values per interval: the lowest at its start, the highest in its middle. With `mean`, both are the mean.
+   * `open` returns the unfinished interval.
+   */
+  steps(
+    keys: readonly string[],
+    question: PeriodInSeconds & {
+      readonly tier: Tier;
+      readonly mean: boolean;
+      readonly open: (subjectId: number) => { begin: number; bytes: Uint8Array } | null;
+    },
+  ): Map<string, Float64Array> {
+    const { from, to, tier, mean, open } = question;
+    const first = from - (from % tier.stepSeconds);
+    const length = Math.floor((to - first) / tier.stepSeconds) + 1;
+    const columns = new Map(keys.map((key) => [key, new Float64Array(2 * length).fill(Number.NaN)]));
+    const sql = `SELECT at, row FROM ${tier.name} WHERE subject_id = ? AND at BETWEEN ? AND ?`;
+    const bySubject = Map.groupBy(this.#locate(keys), ({ subjectId }) => subjectId);
+    for (const [subjectId, wanted] of bySubject) {
+      const put = (at: number, bytes: Uint8Array) => {
+        const place = 2 * Math.floor((at - first) / tier.stepSeconds);
+        for (const { key, layout, index } of wanted) {
+          const column = columns.get(key);
+          if (!column || place < 0 || place >= column.length) continue;
+          column[place] = readAspect(layout, bytes, { index, aspect: mean ? 'mean' : 'lowest' });
+          column[place + 1] = readAspect(layout, bytes, { index, aspect: mean ? 'mean' : 'highest' });
+        }
+      };
+      for (const row of this.#database.prepare(sql).iterate(subjectId, first, to))
+        put(Number(row['at']), row['row'] as Uint8Array);
+      const pending = open(subjectId);
+      if (pending) put(pending.begin, pending.bytes);
+    }
+    return columns;
+  }
+
+  /** Time of the oldest data, in milliseconds since 1970. null: there is none. */
+  oldestUnixMs(): number | null {
+    // Queries each subject separately. The tables are sorted by subject, so a query over all rows would be slow.
+    const ofSubject = (table: string) => `(SELECT min(at) FROM ${table} WHERE subject_id = subjects.subject_id)`;
+    const oldest = [
+      'SELECT min(at) AS at FROM seconds',
+      `SELECT min(${ofSubject('tens')}) AS at FROM subjects`,
+      `SELECT min(${ofSubject('minutes')}) AS at FROM subjects`,
+    ].flatMap((sql) => {
+      const at = this.#database.prepare(sql).get()?.['at'];
+      return at === null || at === undefined ? [] : [Number(at)];
+    });
+    return oldest.length === 0 ? null : Math.min(...oldest) * 1000;
+  }
+
+  bytes(): number {
+    const figure = (name: string) => Number(this.#database.prepare(`PRAGMA ${name}`).get()?.[name]);
+    return figure('page_count') * figure('page_size');
+  }
+
+  /** All subjects that have data. */
+  subjects(): string[] {
+    return this.#database
+      .prepare('SELECT key FROM subjects ORDER BY key')
+      .all()
+      .map((row) => String(row['key']));
+  }
+
+  /** Omits series without data. */
+  #locate(keys: readonly string[]): Located[] {
+    const find = this.#database.prepare('SELECT subject_id FROM subjects WHERE key = ?');
+    return keys.flatMap((key) => {
+      const { subject, metric } = splitSeriesKey(key);
+      const id = find.get(subject)?.['subject_id'];
+      const layout = layoutOf(subjectKindOf(subject) ?? 'host');
+      const index = layout.indexOf(metric);
+      return id === undefined || index === -1 ? [] : [{ key, subjectId: Number(id), layout, index }];
+    });
+  }
+}

@@ -1,0 +1,80 @@
+/**
+ * Opens the history file. A file that is damaged, or was written by a later version, must not prevent the console
+ * from starting. It is renamed, not deleted.
+ */
+import { existsSync, renameSync } from 'node:fs';
+import { DatabaseSync } from 'node:sqlite';
+import { metricsOf, subjectKinds } from '../../../../contract/metrics.ts';
+import { makePrivateFile } from '../../../state/computer/private-files.ts';
+
+const VERSION = 1;
+/** Maximum size of the file: 8 GiB in pages of 4 KiB. Further data is dropped and counted. */
+const MOST_PAGES = 2 * 1024 * 1024;
+
+const schema = `
+  CREATE TABLE layout (kind TEXT PRIMARY KEY, fields TEXT NOT NULL);
+  CREATE TABLE subjects (subject_id INTEGER PRIMARY KEY, key TEXT NOT NULL UNIQUE, kind TEXT NOT NULL);
+  CREATE TABLE seconds (at INTEGER PRIMARY KEY, rows BLOB NOT NULL);
+  CREATE TABLE tens (subject_id INTEGER NOT NULL, at INTEGER NOT NULL, row BLOB NOT NULL,
+    PRIMARY KEY (subject_id, at)) WITHOUT ROWID;
+  CREATE TABLE minutes (subject_id INTEGER NOT NULL, at INTEGER NOT NULL, row BLOB NOT NULL,
+    PRIMARY KEY (subject_id, at)) WITHOUT ROWID;`;
+
+export interface OpenedHistory {
+  readonly database: DatabaseSync;
+  /** Why the existing file is not used. null: it is used, or there was none. */
+  readonly setAside: string | null;
+}
+
+/** Throws if not even a new file can be created. */
+export function openHistory(path: string, nowUnixMs: number): OpenedHistory {
+  try {
+    return { database: openFile(path), setAside: null };
+  } catch (error) {
+    const why = error instanceof Error ? error.message : String(error);
+    const aside = setAside(path, nowUnixMs);
+    return {
+      database: openFile(path),
+      setAside: `The history file could not be used (${why}); it is kept as ${aside}.`,
+    };
+  }
+}
+
+/** Renames the file and those that belong to it. Returns the new path. */
+export function setAside(path: string, nowUnixMs: number): string {
+  const aside = `${path}.aside-${nowUnixMs}`;
+  for (const suffix of ['', '-wal', '-shm']) if (existsSync(path + suffix)) renameSync(path + suffix, aside + suffix);
+  return aside;
+}
+
+function openFile(path: string): DatabaseSync {
+  makePrivateFile(path);
+  const database = new DatabaseSync(path, { timeout: 2000 });
+  try {
+    database.exec(
+      `PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA max_page_count = ${MOST_PAGES};
+       PRAGMA journal_size_limit = 16777216`,
+    );
+    prepareSchema(database);
+    return database;
+  } catch (error) {
+    database.close();
+    throw error;
+  }
+}
+
+function prepareSchema(database: DatabaseSync): void {
+  const version = Number(database.prepare('PRAGMA user_version').get()?.['user_version']);
+  if (version > VERSION)
+    throw new Error(`a later version of Synod wrote it: schema ${version}, known up to ${VERSION}`);
+  if (version === 0) database.exec(`BEGIN IMMEDIATE; ${schema} PRAGMA user_version = ${VERSION}; COMMIT`);
+  const put = database.prepare('INSERT OR REPLACE INTO layout (kind, fields) VALUES (?, ?)');
+  for (const kind of subjectKinds) {
+    const fields = metricsOf(kind).map(([name, metric]) => `${name}:${'exact' in metric ? 8 : 4}`);
+    const stored = database.prepare('SELECT fields FROM layout WHERE kind = ?').get(kind)?.['fields'];
+    const before = stored === undefined ? [] : (JSON.parse(String(stored)) as string[]);
+    if (before.some((field, at) => field !== fields[at]))
+      throw new Error(`a later version of Synod wrote it: its rows of a ${kind} have different fields`);
+    if (before.length < fields.length) put.run(kind, JSON.stringify(fields));
+  }
+}

@@ -1,0 +1,109 @@
+/**
+ * The certificates that clients use: `operator` in the folder of a cluster's keys, and one for each user in `users/`.
+ * `replaced/` keeps those that were there before, without their keys: they stay valid, and may have to be revoked.
+ */
+import { X509Certificate } from 'node:crypto';
+import { mkdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { isRevoked, lastCommonName, plainSerial, type Revoked } from '../../../../cluster-node/contract/trust.ts';
+import type { IssuedCertificate } from '../../../contract/cas.ts';
+import { issue, type KeyPair, userLeaf } from './certificates.ts';
+import { loadCertificate, loadKey, pairNamesIn, savePair, writeDurably } from './key-files.ts';
+import { endOf, isDue, isPair, isSignedBy } from './validity.ts';
+
+export const OPERATOR = 'operator';
+export const USERS = 'users';
+const REPLACED = 'replaced';
+
+interface PairPath {
+  readonly folder: string;
+  readonly name: string;
+}
+
+export interface ClientRenewal {
+  readonly authority: KeyPair;
+  readonly nowUnixMs: number;
+  /** Also those that are still good. */
+  readonly all: boolean;
+}
+
+/**
+ * Replaces, at the same paths, the certificates that are due, damaged or of another authority. Returns the paths of the
+ * new ones.
+ */
+export async function renewClientFiles(dir: string, { authority, nowUnixMs, all }: ClientRenewal): Promise<string[]> {
+  const renewed: string[] = [];
+  for (const { folder, name } of await pathsIn(dir)) {
+    const certificate = (await loadCertificate([folder], name)) ?? '';
+    const isWhole = isPair({ certificate, key: (await loadKey([folder], name)) ?? '' });
+    if (!all && isWhole && isSignedBy(certificate, authority.certificate) && !isDue(certificate, nowUnixMs)) continue;
+    await replaceClientPair(dir, { folder, name }, await issue(authority, userLeaf(name), nowUnixMs));
+    renewed.push(join(folder, `${name}.pem`));
+  }
+  return renewed;
+}
+
+export async function replaceClientPair(dir: string, path: PairPath, pair: KeyPair): Promise<void> {
+  const before = await readAt(path);
+  if (before !== null) {
+    await mkdir(join(dir, REPLACED), { recursive: true, mode: 0o700 });
+    await writeDurably(join(dir, REPLACED, `${before.serialNumber}.pem`), before.toString());
+  }
+  await savePair(path.folder, path.name, pair);
+}
+
+export interface IssuedClient extends IssuedCertificate {
+  readonly certificate: string;
+  readonly isLatest: boolean;
+}
+
+/** The certificates of this folder that the nodes admit now, by name, the newest first. */
+export async function issuedClients(
+  dir: string,
+  at: { authorities: readonly string[]; revoked: readonly Revoked[]; nowUnixMs: number },
+): Promise<IssuedClient[]> {
+  const replaced = join(dir, REPLACED);
+  const bySerial = new Map<string, IssuedClient>();
+  for (const path of [...(await pathsOf(replaced)), ...(await pathsIn(dir))]) {
+    const found = await readAt(path);
+    if (found === null || isRevoked(at.revoked, found)) continue;
+    const [certificate, serial] = [found.toString(), plainSerial(found.serialNumber)];
+    const [name, untilUnixMs] = [commonNameOf(certificate) ?? '', endOf(certificate)];
+    if (untilUnixMs > at.nowUnixMs && at.authorities.some((one) => isSignedBy(certificate, one)))
+      bySerial.set(serial, { certificate, serial, name, untilUnixMs, isLatest: path.folder !== replaced });
+  }
+  return [...bySerial.values()].sort(
+    (a, b) => a.name.localeCompare(b.name) || Number(b.isLatest) - Number(a.isLatest) || b.untilUnixMs - a.untilUnixMs,
+  );
+}
+
+/** Deletes the files of revoked certificates, so that nobody hands them out or renews them. */
+export async function dropRevokedFiles(dir: string, revoked: readonly Revoked[]): Promise<void> {
+  for (const path of await pathsIn(dir)) {
+    const found = await readAt(path);
+    if (found === null || !isRevoked(revoked, found)) continue;
+    for (const end of ['pem', 'key']) await rm(join(path.folder, `${path.name}.${end}`), { force: true });
+  }
+}
+
+export function commonNameOf(certificate: string): string | null {
+  return lastCommonName(new X509Certificate(certificate).subject) ?? null;
+}
+
+async function pathsIn(dir: string): Promise<PairPath[]> {
+  return [{ folder: dir, name: OPERATOR }, ...(await pathsOf(join(dir, USERS)))];
+}
+
+async function pathsOf(folder: string): Promise<PairPath[]> {
+  return (await pairNamesIn(folder)).map((name) => ({ folder, name }));
+}
+
+/** null: it is missing or damaged. */
+async function readAt({ folder, name }: PairPath): Promise<X509Certificate | null> {
+  const text = await loadCertificate([folder], name);
+  try {
+    return new X509Certificate(text ?? '');
+  } catch {
+    return null;
+  }
+}

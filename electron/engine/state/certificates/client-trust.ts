@@ -1,0 +1,185 @@
+/** What a change of a cluster's further authorities or revoked certificates means. It changes nothing. */
+import { X509Certificate } from 'node:crypto';
+import { CONSOLE_USER } from '../../../../cluster-node/contract/console-user.ts';
+import { isRevoked, plainSerial, REVOKED_AT_MOST } from '../../../../cluster-node/contract/trust.ts';
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { CLIENT_CAS_AT_MOST, type Revocation, type TrustChange } from '../../../contract/cas.ts';
+import type { StoredCluster } from '../store/records.ts';
+import { badCa, isIssuedBy, readCertificates, subjectOf } from './ca-files.ts';
+import { commonNameOf, type IssuedClient, OPERATOR } from './client-files.ts';
+import { dayOf } from './issuer.ts';
+import { endOf, fingerprintOf } from './validity.ts';
+
+export type Trust = NonNullable<StoredCluster['trust']>;
+export const EMPTY_TRUST: Trust = { clientCas: [], revoked: [] };
+
+/** A number of this many hex digits is random, so it needs no issuer to be unique. */
+const RANDOM_SERIAL_DIGITS = 15;
+
+export interface TrustPlan {
+  readonly title: string;
+  readonly runs: readonly string[];
+  readonly warnings: readonly string[];
+  readonly after: Trust;
+}
+
+export interface TrustFacts {
+  readonly cluster: string;
+  readonly before: Trust;
+  /** The cluster's own authorities, as PEM. */
+  readonly authorities: readonly string[];
+  readonly issued: readonly IssuedClient[];
+  readonly nowUnixMs: number;
+  /** Its nodes may be of an earlier release. */
+  readonly needsUpgrade?: boolean;
+}
+
+/** A change that was made before is planned again, for the hosts that missed it. Throws FailureError `badCa`. */
+export async function planTrust(change: TrustChange, facts: TrustFacts): Promise<TrustPlan> {
+  switch (change.kind) {
+    case 'clientCaAdd':
+      return addClientCas(await clientCasIn(change.files, facts.nowUnixMs), facts);
+    case 'clientCaRemove':
+      return removeClientCa(change.fingerprint, facts);
+    case 'revokeFile':
+      return revokeCertificate(clientAmong(await readCertificates([change.file])), facts);
+    case 'revokeSerial':
+      return revokeSerial(change.serial, facts);
+  }
+}
+
+/** The authorities in each file that have signed no other in it. Throws FailureError `badCa`. */
+export async function clientCasIn(files: readonly string[], nowUnixMs: number): Promise<string[]> {
+  const lowest = new Set<string>();
+  for (const file of files) {
+    const all = await readCertificates([file]);
+    const authorities = all.filter((one) => new X509Certificate(one).ca);
+    if (authorities.length === 0)
+      throw badCa(`${subjectOf(all[0] ?? '')} is no CA.`, 'Give the certificate of the CA that signed it.');
+    const isAbove = (one: string) =>
+      authorities.some((other) => subjectOf(other) !== subjectOf(one) && isIssuedBy(other, one));
+    for (const one of authorities) if (!isAbove(one)) lowest.add(one);
+  }
+  const expired = [...lowest].find((one) => endOf(one) <= nowUnixMs);
+  if (expired !== undefined)
+    throw badCa(`${subjectOf(expired)} expired on ${dayOf(endOf(expired))}.`, 'Give its present certificate.');
+  return withinLimit([...lowest]);
+}
+
+function withinLimit(clientCas: string[]): string[] {
+  if (clientCas.length <= CLIENT_CAS_AT_MOST) return clientCas;
+  throw badCa(
+    `That makes ${clientCas.length} CAs for clients, and the limit is ${CLIENT_CAS_AT_MOST}.`,
+    'Give only those that sign your clients.',
+  );
+}
+
+/** For a plan or a preview. */
+export function sayClientCas(clientCas: readonly string[]): string {
+  return `Every client with a certificate of ${listed(clientCas.map(subjectOf), 'or')} is admitted. It may do everything while authentication is off, and otherwise acts as the user of its common name, which may be root.`;
+}
+
+function addClientCas(added: readonly string[], { cluster, before }: TrustFacts): TrustPlan {
+  return {
+    title: `Trust a further CA for the clients of ${cluster}`,
+    runs: added.map((one) => `Admit the clients of ${subjectOf(one)} (${fingerprintOf(one)}).`),
+    warnings: [sayClientCas(added)],
+    after: { ...before, clientCas: withinLimit([...new Set([...before.clientCas, ...added])]) },
+  };
+}
+
+function removeClientCa(given: string, { cluster, before }: TrustFacts): TrustPlan {
+  const start = `SHA256:${given.replace(/^SHA256:|:/gi, '').toLowerCase()}`;
+  const [one, ...others] = before.clientCas.filter((each) => fingerprintOf(each).startsWith(start));
+  if (one === undefined || others.length > 0)
+    throw badCa(
+      `${one === undefined ? 'No' : 'More than one'} CA for the clients of ${cluster} has the fingerprint ${given}.`,
+      before.clientCas.length === 0
+        ? 'It has none. If a removal was interrupted, apply its plan.'
+        : `It has ${listed(before.clientCas.map((each) => `${subjectOf(each)} (${fingerprintOf(each)})`))}.`,
+    );
+  return {
+    title: `Stop trusting a CA for the clients of ${cluster}`,
+    runs: [`Refuse the clients of ${subjectOf(one)}, and close their connections.`],
+    warnings: [],
+    after: { ...before, clientCas: before.clientCas.filter((each) => each !== one) },
+  };
+}
+
+function clientAmong(certificates: readonly string[]): string {
+  const [one, ...others] = certificates.filter((each) => !new X509Certificate(each).ca);
+  if (one !== undefined && others.length === 0) return one;
+  throw badCa(
+    one === undefined ? "The file has a CA's certificate." : "The file has several clients' certificates.",
+    'Give the certificate of one client.',
+  );
+}
+
+function revokeCertificate(certificate: string, facts: TrustFacts): TrustPlan {
+  const { serialNumber, issuer, subjectAltName } = new X509Certificate(certificate);
+  const name = commonNameOf(certificate);
+  const isOwn = facts.authorities.some((one) => isIssuedBy(certificate, one));
+  // The cluster's own authority gives further names only to nodes.
+  if (isOwn && (subjectAltName !== undefined || name === CONSOLE_USER))
+    throw badCa(`This is the certificate of a node, ${name}.`, 'To shut out its key, replace the CA.');
+  const isKnown = isOwn || facts.before.clientCas.some((one) => isIssuedBy(certificate, one));
+  const serial = plainSerial(serialNumber);
+  const doubt = `No CA that ${facts.cluster} trusts has signed it directly. Check that it is the right file.`;
+  const revoked = { serial, issuer: serial.length < RANDOM_SERIAL_DIGITS ? issuer : null, name };
+  return revoke(revoked, { ...facts, doubts: isKnown ? [] : [doubt] });
+}
+
+function revokeSerial(typed: string, facts: TrustFacts): TrustPlan {
+  const serial = plainSerial(typed.replace(/^serial=/, ''));
+  if (!/^[0-9A-F]{1,64}$/.test(serial))
+    throw badCa(
+      `"${typed}" is no serial number.`,
+      'Give its hex digits, as `openssl x509 -noout -serial` prints them.',
+    );
+  const issued = facts.issued.find((one) => one.serial === serial);
+  if (issued !== undefined) return revokeCertificate(issued.certificate, facts);
+  const { cluster, authorities, before, needsUpgrade } = facts;
+  const hasIt = (one: string) => plainSerial(new X509Certificate(one).serialNumber) === serial;
+  if (authorities.some(hasIt))
+    throw badCa(`This is the number of the CA of ${cluster} itself.`, 'To shut out its key, replace the CA.');
+  const clientCas = before.clientCas.filter(hasIt).map(subjectOf);
+  const doubts = [
+    clientCas.length > 0
+      ? `This is the number of the CA ${listed(clientCas)}. All its clients are refused.`
+      : 'This console has issued no certificate with this number, so a mistyped one would go unnoticed. If a CA below a client CA has it, all its clients are refused. For one above a client CA, remove that client CA instead.',
+    'The number is refused whichever CA has given it.',
+    ...(needsUpgrade ? ["Older nodes ignore a CA's number. Apply the plan to upgrade them."] : []),
+  ];
+  return revoke({ serial, issuer: null, name: null }, { ...facts, doubts });
+}
+
+function revoke(
+  one: Omit<Revocation, 'atUnixMs'>,
+  { cluster, before, issued, nowUnixMs, doubts }: TrustFacts & { doubts: readonly string[] },
+): TrustPlan {
+  const isRepeated = isRevoked(before.revoked, { ...one, serialNumber: one.serial });
+  if (!isRepeated && before.revoked.length >= REVOKED_AT_MOST)
+    throw badCa(
+      `${cluster} has ${REVOKED_AT_MOST} revoked certificates, which is the limit.`,
+      'Replace the CA that signed this one, or stop trusting it.',
+    );
+  const own = issued.find(({ serial }) => serial === one.serial);
+  const siblings = issued.filter(({ name, serial }) => name === one.name && serial !== one.serial);
+  const files = own?.name === OPERATOR ? 'Put a new certificate in place of its files' : 'Delete its files';
+  return {
+    title: `Revoke ${one.name === null ? 'a certificate' : `a certificate of ${one.name}`} in ${cluster}`,
+    runs: [
+      `Refuse the certificate ${one.serial} on every node, and close its connections.`,
+      ...(own?.isLatest ? [`${files} on this computer.`] : []),
+    ],
+    warnings: [
+      isRepeated ? 'It is revoked already. Hosts that have missed that get it now.' : 'This cannot be undone.',
+      ...doubts,
+      ...(own?.name === OPERATOR ? ['All clients without a user of their own may have a copy of it.'] : []),
+      ...(siblings.length > 0
+        ? [`${one.name} has other certificates: ${listed(siblings.map(({ serial }) => serial))}.`]
+        : []),
+    ],
+    after: isRepeated ? before : { ...before, revoked: [...before.revoked, { ...one, atUnixMs: nowUnixMs }] },
+  };
+}

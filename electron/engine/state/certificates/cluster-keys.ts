@@ -1,0 +1,319 @@
+/**
+ * A cluster's keys on the engine's computer, in `clusters/<clusterId>/` of the state folder (folders 0700, files
+ * 0600). They are created once, so that later plans put the same certificates on the hosts. During a replacement
+ * (`key-rotation.ts`), the phase decides which files are used. Without this folder, no node can be added and no
+ * client can get access. So destroying a cluster deletes it last.
+ *
+ * `ca.pem` has all authorities that the nodes trust, here and on the hosts in the order in which they were brought in.
+ * `ca.key` belongs to one of them, or is missing after an adoption.
+ */
+import { readFile, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { CONSOLE_USER } from '../../../../cluster-node/contract/console-user.ts';
+import { FailureError } from '../failures/failure.ts';
+import type { StoredCluster, StoredMember } from '../store/records.ts';
+import { createAuthority, issue, type KeyPair, operatorLeaf, userLeaf } from './certificates.ts';
+import { OPERATOR, renewClientFiles, replaceClientPair, USERS } from './client-files.ts';
+import { ClusterIssuers } from './cluster-issuers.ts';
+import type { Issuer } from './issuer.ts';
+import type { KeptCas } from './kept-cas.ts';
+import { AUTHORITY, loadAuthorities, loadKey, loadPair, pairNamesIn, savePair, writeDurably } from './key-files.ts';
+import { changeNotes, readNotes } from './key-notes.ts';
+import { canGoBack, KeyRotation, type Rotation } from './key-rotation.ts';
+import { namesInEffect } from './names.ts';
+import type { KeysCondition } from './next-round.ts';
+import {
+  issuedKeys,
+  knownKeys,
+  type NodeKeys,
+  type NodeKeysParts,
+  type Renews,
+  type Standing,
+  standingIn,
+  tellingLeaf,
+} from './node-keys.ts';
+import { isPair, isSignedBy, isValidAt } from './validity.ts';
+
+/** The parts of a cluster's authority that this console has. */
+export interface AuthorityHere {
+  /** Certificates as PEM. Empty: no authority was created or adopted yet. */
+  readonly certificates: readonly string[];
+  /** null: this console cannot sign certificates. */
+  readonly pair: KeyPair | null;
+  /** Another console has brought in a newer authority. To a replacement of certificates, the key then counts as lost. */
+  readonly isSuperseded: boolean;
+}
+
+/** Paths of the files for etcd clients. */
+export interface AccessFiles {
+  readonly ca: string;
+  readonly cert: string;
+  readonly key: string;
+}
+
+/** PEM texts with which the console calls the client API. */
+export interface ConsoleTls {
+  readonly ca: string;
+  readonly cert: string;
+  readonly key: string;
+}
+
+interface ClusterKeysOptions {
+  readonly clustersDir: string;
+  readonly clusterId: string;
+  readonly clock: () => number;
+  /** The cluster as it is wanted now. */
+  readonly stored?: () => Pick<StoredCluster, 'name' | 'lifecycle' | 'settings' | 'lastApplied' | 'trust'> | null;
+  readonly cas?: KeptCas;
+}
+
+export class ClusterKeys {
+  readonly dir: string;
+  readonly rotation: KeyRotation;
+  readonly issuers: ClusterIssuers;
+  readonly #clusterId: string;
+  readonly #clock: () => number;
+  readonly #stored: NonNullable<ClusterKeysOptions['stored']>;
+
+  constructor(options: ClusterKeysOptions) {
+    this.dir = join(options.clustersDir, options.clusterId);
+    this.#clusterId = options.clusterId;
+    this.#clock = options.clock;
+    this.#stored = options.stored ?? (() => null);
+    this.rotation = new KeyRotation({ dir: this.dir, clock: options.clock });
+    this.issuers = new ClusterIssuers({ dir: this.dir, rotation: this.rotation, cas: options.cas });
+  }
+
+  /** Creates the authority and the operator's certificate if they are missing. */
+  async ensure(): Promise<void> {
+    const authority = await this.clientsAuthority();
+    if ((await loadPair([this.dir], OPERATOR)) === null)
+      await savePair(this.dir, OPERATOR, await issue(authority, operatorLeaf(), this.#clock()));
+    await this.issuers.share();
+  }
+
+  /**
+   * The node's certificates. Created on first use, and again if they do not fit its names or the trusted authorities.
+   * `renews` is only for callers that have checked this computer's clock. Throws FailureError `caCannotSign`.
+   */
+  async ofNode(member: StoredMember, renews: Renews = 'none'): Promise<NodeKeys> {
+    const authority = await this.#authority();
+    return issuedKeys(await this.#nodeParts(), member, { authority, renews, nowUnixMs: this.#clock() });
+  }
+
+  /** The node's certificates, if all exist and fit these further names. Otherwise null. Creates nothing. */
+  async known(
+    member: StoredMember,
+    tlsSans: readonly string[] = this.#stored()?.settings?.tlsSans ?? [],
+  ): Promise<NodeKeys | null> {
+    return knownKeys({ ...(await this.#nodeParts()), tlsSans }, member);
+  }
+
+  /** The intermediate that signs for the nodes in this phase. null: the authority itself does. */
+  async issuer(): Promise<Issuer | null> {
+    return this.issuers.of((await this.#standing()).authorities[0]);
+  }
+
+  /**
+   * The authority on this computer. Creates nothing. During a replacement, both certificates are trusted, and the
+   * phase decides which one signs.
+   */
+  async authorityHere(): Promise<AuthorityHere> {
+    const { authorities } = await this.#standing();
+    const certificates = await loadAuthorities([...authorities, this.dir, this.rotation.nextDir]);
+    const pair = pairAmong(certificates, await loadKey(authorities, AUTHORITY));
+    if (pair === null || (await this.rotation.current())?.authority) return { certificates, pair, isSuperseded: false };
+    return { certificates, pair, isSuperseded: pair.certificate !== (await loadAuthorities([this.dir])).at(-1) };
+  }
+
+  /** Signs for clients: a new authority does as soon as the nodes trust it. Throws FailureError `noAuthorityKey`. */
+  async clientsAuthority(): Promise<KeyPair> {
+    const isHandedOut = (await this.rotation.current())?.phase === 'handOut';
+    return (isHandedOut ? await loadPair([this.rotation.nextDir], AUTHORITY) : null) ?? this.#authority();
+  }
+
+  /** The facts by which a replacement of these members' certificates decides what to do. */
+  async condition(members: readonly StoredMember[]): Promise<KeysCondition> {
+    const isValid = (certificate: string) => isValidAt(certificate, this.#clock());
+    const here = await this.authorityHere();
+    const pair = here.isSuperseded ? null : here.pair;
+    const trusted = await loadAuthorities([this.dir]);
+    const rotation = await this.rotation.current();
+    const former = rotation?.authority ? [] : trusted.filter((one) => one !== pair?.certificate);
+    const leaves = await Promise.all(members.map(({ nodeId }) => tellingLeaf(this.dir, nodeId, this.#clock())));
+    const worksUnder = (authorities: readonly string[]) => (leaf: string | null) =>
+      leaf !== null && isValid(leaf) && authorities.some((one) => isValid(one) && isSignedBy(leaf, one));
+    const expired = leaves.filter((leaf) => leaf !== null && !worksUnder(trusted)(leaf));
+    const [next] = await loadAuthorities([this.rotation.nextDir]);
+    const use = leaves.some(worksUnder(former)) ? 'shown' : former.some(isValid) ? 'trusted' : 'expired';
+    return {
+      hasKey: pair !== null,
+      validAuthority: pair !== null && isValid(pair.certificate) ? pair.certificate : null,
+      rotation: next === undefined || isValid(next) ? rotation : null,
+      former: former.length === 0 ? 'none' : use,
+      isExpired: expired.length >= members.length / 2,
+    };
+  }
+
+  /** `authority`: the only one that is trusted afterwards, `new` or this console's `own`. null: no change of them. */
+  async beginRotation(order: {
+    authority: 'new' | 'own' | null;
+    hold: boolean;
+    isOrdered?: boolean;
+    issuer?: Issuer | null | undefined;
+  }): Promise<Rotation> {
+    const { authority } = order;
+    const pair = authority === 'new' ? await createAuthority(this.#clusterId, this.#clock()) : await this.#authority();
+    return this.rotation.begin({ ...order, authority: authority === null ? null : pair });
+  }
+
+  /**
+   * Ends a replacement on this computer, so that a plan shows what the hosts lack. If it can, it goes back to the old
+   * authority. Otherwise what was issued stays. Either way the clients' files fit afterwards. Can be repeated.
+   */
+  async giveUpRotation(nodeIds: readonly string[]): Promise<void> {
+    const { rotation } = this;
+    const begun = await rotation.current();
+    if (begun === null) return;
+    const old = pairAmong(await loadAuthorities([this.dir]), await loadKey([this.dir], AUTHORITY));
+    const isOldValid = old !== null && isValidAt(old.certificate, this.#clock());
+    if (canGoBack(begun, { issued: await pairNamesIn(rotation.nextDir), isOldValid })) {
+      await rotation.stepBack(begun);
+      await this.renewClients({ all: false });
+      // After a lost key, the authority that was to be the only one is this console's own.
+      const dropped = (await loadAuthorities([rotation.nextDir])).find((one) => one !== old?.certificate);
+      const kept = (await loadAuthorities([this.dir])).filter((one) => one !== dropped);
+      await writeDurably(this.#file('ca.pem'), kept.join(''));
+      await rotation.abandon();
+      return this.issuers.share();
+    }
+    await rotation.skipToEnd(begun);
+    if (begun.authority) await this.renewClients({ all: false });
+    await rotation.settle(nodeIds);
+    await this.issuers.share();
+  }
+
+  /** For a lost key: creates an authority that is trusted beside the present ones. */
+  async addOwnAuthority(): Promise<void> {
+    await this.rotation.abandon();
+    await this.keepKey(await createAuthority(this.#clusterId, this.#clock()));
+  }
+
+  /** From now on this authority signs. Its key is written first: without its certificate it counts as missing. */
+  async keepKey({ certificate, key }: KeyPair): Promise<void> {
+    const trusted = new Set([...(await loadAuthorities([this.dir])), certificate]);
+    await writeDurably(this.#file('ca.key'), key);
+    await writeDurably(this.#file('ca.pem'), [...trusted].join(''));
+    await this.issuers.share();
+  }
+
+  /** See `renewClientFiles`. */
+  async renewClients({ all }: { all: boolean }): Promise<string[]> {
+    return renewClientFiles(this.dir, { authority: await this.clientsAuthority(), nowUnixMs: this.#clock(), all });
+  }
+
+  isCopied({ certificate }: KeyPair): boolean {
+    return readNotes(this.dir).copied === certificate;
+  }
+
+  /** There is another copy of this authority's key. */
+  noteCopied({ certificate }: KeyPair): Promise<void> {
+    return changeNotes(this.dir, { copied: certificate });
+  }
+
+  /** Exactly these nodes lack their current certificates. */
+  noteLeftOut(nodeIds: readonly string[]): Promise<void> {
+    return changeNotes(this.dir, { leftOut: [...nodeIds] });
+  }
+
+  /** These nodes have their current certificates. */
+  noteInstalled(nodeIds: readonly string[]): Promise<void> {
+    return this.noteLeftOut(readNotes(this.dir).leftOut.filter((nodeId) => !nodeIds.includes(nodeId)));
+  }
+
+  access(): AccessFiles {
+    return { ca: this.issuers.fileForClients, cert: this.#file('operator.pem'), key: this.#file('operator.key') };
+  }
+
+  /** An adopted cluster may lack the authority's key here. For a new cluster, it will be created. */
+  async refuseWithoutKey(cluster: string): Promise<void> {
+    const { certificates, pair } = await this.authorityHere();
+    if (pair === null && certificates.length > 0) throw noAuthorityKey(cluster);
+  }
+
+  /** The files for clients. Throws FailureError `noAuthorityKey`, `rotationUnderWay`. */
+  async handOut(cluster: string): Promise<AccessFiles> {
+    await this.refuseWithoutKey(cluster);
+    const { certificates } = await this.authorityHere();
+    await this.issuers.share();
+    // After a lost key, the first ones are issued when the nodes trust the new authority.
+    if (certificates.length < 2 || (await loadPair([this.dir], OPERATOR)) !== null) return this.access();
+    throw new FailureError({
+      kind: 'rotationUnderWay',
+      message: `The new CA of ${cluster} is not in place yet, so there are no files for clients. They keep working with those that they have.`,
+      nextStep: 'Replace the certificates again, which continues where it stopped.',
+      remedies: [{ kind: 'rotateCertificates', cluster }],
+    });
+  }
+
+  /**
+   * The console's certificate, which has root's rights. It is issued for each use and never stored, so nobody hands it
+   * to a client by mistake. Throws FailureError `noAuthorityKey`.
+   */
+  async consoleTls(): Promise<ConsoleTls> {
+    const ca = await readFile(this.access().ca, 'utf8');
+    const { certificate, key } = await issue(await this.#authority(), userLeaf(CONSOLE_USER), this.#clock());
+    return { ca, cert: certificate, key };
+  }
+
+  /** Issues a new certificate for a user, in place of the user's last one. Throws FailureError `noAuthorityKey`. */
+  async issueFor(user: string): Promise<AccessFiles> {
+    const folder = this.#file(USERS);
+    const pair = await issue(await this.clientsAuthority(), userLeaf(user), this.#clock());
+    await replaceClientPair(this.dir, { folder, name: user }, pair);
+    return { ...this.access(), cert: join(folder, `${user}.pem`), key: join(folder, `${user}.key`) };
+  }
+
+  async remove(): Promise<void> {
+    await rm(this.dir, { recursive: true, force: true });
+  }
+
+  #file(name: string): string {
+    return join(this.dir, name);
+  }
+
+  /** Creates an authority only if there is none at all. An adopted cluster has one, whose key may be missing here. */
+  async #authority(): Promise<KeyPair> {
+    const { certificates, pair } = await this.authorityHere();
+    if (pair === null && certificates.length > 0) throw noAuthorityKey(this.#clusterId);
+    return pair ?? savePair(this.dir, AUTHORITY, await createAuthority(this.#clusterId, this.#clock()));
+  }
+
+  async #nodeParts(): Promise<NodeKeysParts> {
+    const { dir, issuers } = this;
+    const cluster = this.#stored();
+    return { dir, issuers, cluster, tlsSans: cluster ? namesInEffect(cluster) : [], standing: await this.#standing() };
+  }
+
+  async #standing(): Promise<Standing> {
+    const { dir, rotation } = this;
+    const standing = standingIn(await rotation.current(), { dir, next: rotation.nextDir });
+    // The authority's certificate leaves `next/` during the last phase.
+    return (await loadAuthorities(standing.trusted)).length > 0 ? standing : { ...standing, trusted: [dir] };
+  }
+}
+
+function pairAmong(certificates: readonly string[], key: string | null): KeyPair | null {
+  return certificates.map((certificate) => ({ certificate, key: key ?? '' })).find(isPair) ?? null;
+}
+
+/** The failure of everything that needs the authority's key if this console does not have it. */
+export function noAuthorityKey(cluster: string): FailureError {
+  return new FailureError({
+    kind: 'noAuthorityKey',
+    message: `This console lacks the CA key of ${cluster} (ca.key), as after taking a cluster over without it. It can watch it, read and back it up, restart and stop nodes, move leadership and take it down, but not change what its nodes run, add nodes or let clients in.`,
+    nextStep:
+      'Export the keys on the console that has them, and import that file here. If the key is lost, put a new CA in place: clients keep working.',
+    remedies: [{ kind: 'exportKeys', cluster }, { kind: 'importKeys' }, { kind: 'replaceLostAuthority', cluster }],
+  });
+}

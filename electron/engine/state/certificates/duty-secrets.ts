@@ -1,0 +1,47 @@
+/** The secrets of a cluster's duties. They are kept beside its keys, and never in the store. */
+import { hash } from 'node:crypto';
+import { mkdir, readdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type Duties, type DutiesFile, dutiesText, secretsSchema } from '../../../../cluster-node/contract/duties.ts';
+import { FailureError } from '../failures/failure.ts';
+import type { StoredCluster } from '../store/records.ts';
+import { readText, writeDurably } from './key-files.ts';
+
+const FILE = 'secrets.json';
+const PENDING = 'secrets-for-';
+
+/** Holds the secrets of exactly these duties while they are being stored. */
+function pendingPath(dir: string, duties: Duties): string {
+  return join(dir, `${PENDING}${hash('sha256', dutiesText({ duties, secrets: {} })).slice(0, 16)}.json`);
+}
+
+/** `dir`: the folder of the cluster's keys. null: it has no duties. Throws FailureError `storeCorrupt`. */
+export async function dutiesOf(dir: string, { duties, name }: StoredCluster): Promise<DutiesFile | null> {
+  if (duties === undefined) return null;
+  const path = join(dir, FILE);
+  const text = (await readText(pendingPath(dir, duties))) ?? (await readText(path));
+  try {
+    return { duties, secrets: secretsSchema.parse(JSON.parse(text ?? '{}')) };
+  } catch {
+    // The parser's message may quote a secret.
+    throw new FailureError({
+      kind: 'storeCorrupt',
+      message: `${path} is damaged.`,
+      nextStep: `Take ${name} over from its hosts again, which have a copy.`,
+      remedies: [{ kind: 'adoptCluster', cluster: name }],
+    });
+  }
+}
+
+/** Wherever this is interrupted, the stored duties have their own secrets, so none goes to another server. */
+export async function keepSecrets(
+  dir: string,
+  { duties, secrets }: DutiesFile,
+  storeDuties: () => void,
+): Promise<void> {
+  await mkdir(dir, { recursive: true, mode: 0o700 });
+  await writeDurably(pendingPath(dir, duties), JSON.stringify(secrets));
+  storeDuties();
+  await writeDurably(join(dir, FILE), JSON.stringify(secrets));
+  for (const name of await readdir(dir)) if (name.startsWith(PENDING)) await rm(join(dir, name), { force: true });
+}

@@ -1,0 +1,164 @@
+/**
+ * The intermediates that this console keeps for its clusters: `cas/<name>.json` in the state folder (0600). One with an
+ * empty chain waits for the answer to its request.
+ */
+import { createPrivateKey, createPublicKey, generateKeyPair, type KeyObject } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { mkdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import type { CaImport, CaRequest, KeptCa } from '../../../contract/cas.ts';
+import { FailureError } from '../failures/failure.ts';
+import { badCa, readWithKeys } from './ca-files.ts';
+import { loadX509, signingKeysOf } from './certificates.ts';
+import { certificateOf, type Issuer, issuerAmong, issuerSchema, viewOf } from './issuer.ts';
+import { writeDurably } from './key-files.ts';
+import { isPair } from './validity.ts';
+
+const RSA_BITS = 3072;
+
+export class KeptCas {
+  readonly #dir: string;
+  readonly #clock: () => number;
+
+  constructor(options: { dir: string; clock: () => number }) {
+    this.#dir = options.dir;
+    this.#clock = options.clock;
+  }
+
+  list(): KeptCa[] {
+    return this.#all().map(([name, kept]) => ({ name, signed: kept.chain.length === 0 ? null : viewOf(kept) }));
+  }
+
+  /** Throws FailureError `notFound`. */
+  get(name: string): Issuer {
+    const kept = this.#all().find(([one]) => one === name)?.[1];
+    if (kept !== undefined && kept.chain.length > 0) return kept;
+    throw new FailureError({
+      kind: 'notFound',
+      message: kept ? `The request for ${name} is not answered yet.` : `This console keeps no intermediate ${name}.`,
+      nextStep: kept ? 'Have it signed, and import the certificate with its chain.' : 'Import it first.',
+      remedies: [{ kind: 'importCa', ca: name }],
+    });
+  }
+
+  /** The name under which this certificate is kept. */
+  nameOf(certificate: string): string | null {
+    return this.#all().find(([, kept]) => certificateOf(kept) === certificate)?.[0] ?? null;
+  }
+
+  keyOf(certificate: string): string | null {
+    return this.#all().find(([, { key }]) => isPair({ certificate, key: key ?? '' }))?.[1].key ?? null;
+  }
+
+  /** Returns the request as PEM. Throws FailureError `badCa`. */
+  async request({ name, subject, keyType }: CaRequest): Promise<string> {
+    const x509 = await loadX509();
+    const parts = namePartsOf(subject ?? `CN=Synod ${name}`);
+    const before = this.#read(name);
+    const key = before?.key ? createPrivateKey(before.key) : await newKey(keyType);
+    if (key.asymmetricKeyType !== 'rsa' && keyType === 'rsa') throw taken(name, 'a key that is not RSA');
+    const { algorithm, keys } = await signingKeysOf(key);
+    const request = await x509.Pkcs10CertificateRequestGenerator.create({
+      name: parts,
+      keys,
+      signingAlgorithm: algorithm,
+      extensions: [
+        new x509.BasicConstraintsExtension(true, 0, true),
+        new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
+      ],
+    });
+    if (before === null) await this.#write(name, { chain: [], key: pemOf(key) });
+    return `${request.toString('pem').trim()}\n`;
+  }
+
+  /** A name keeps its key, and takes a new certificate for it. Throws FailureError `badCa`, `wrongPassphrase`. */
+  async add({ name, files, passphrase }: CaImport): Promise<KeptCa> {
+    const { certificates, keys } = await readWithKeys(files, passphrase);
+    const before = this.#read(name)?.key;
+    const [given, ...others] = keys;
+    if (others.some((one) => given && !isSameKey(one, given)))
+      throw badCa('The files have several keys.', "Give only the intermediate's.");
+    if (before && given && !isSameKey(given, createPrivateKey(before))) throw taken(name, 'another key');
+    const key = before ?? (given && pemOf(given));
+    if (key === undefined)
+      throw badCa(
+        `The files have no key, and this console wrote no request for ${name}.`,
+        "Give the intermediate's key too, or use the name of the request.",
+      );
+    const issuer = await issuerAmong(certificates, { key, nowUnixMs: this.#clock() });
+    await this.#write(name, issuer);
+    return { name, signed: viewOf(issuer) };
+  }
+
+  /** Throws FailureError `notFound`. */
+  async remove(name: string): Promise<void> {
+    if (!existsSync(this.#path(name))) this.get(name);
+    await rm(this.#path(name));
+  }
+
+  #path(name: string): string {
+    return join(this.#dir, `${name}.json`);
+  }
+
+  #all(): [name: string, kept: Issuer][] {
+    const files = existsSync(this.#dir) ? readdirSync(this.#dir).sort() : [];
+    return files.flatMap((file): [string, Issuer][] => {
+      const name = file.slice(0, -'.json'.length);
+      const kept = file.endsWith('.json') ? this.#read(name) : null;
+      return kept === null ? [] : [[name, kept]];
+    });
+  }
+
+  #read(name: string): Issuer | null {
+    return existsSync(this.#path(name)) ? parseIssuer(this.#path(name), readFileSync(this.#path(name), 'utf8')) : null;
+  }
+
+  async #write(name: string, issuer: Issuer): Promise<void> {
+    await mkdir(this.#dir, { recursive: true, mode: 0o700 });
+    await writeDurably(this.#path(name), `${JSON.stringify(issuer)}\n`);
+  }
+}
+
+/** Throws FailureError `badCa`, without the parser's words, which may quote the key. */
+export function parseIssuer(path: string, text: string): Issuer | null {
+  try {
+    return issuerSchema.nullable().parse(JSON.parse(text));
+  } catch {
+    throw badCa(`${path} is damaged.`, 'Put it back from a copy of the state folder, or delete it.');
+  }
+}
+
+function taken(name: string, what: string): FailureError {
+  return badCa(`This console already keeps ${name}, with ${what}.`, 'Choose another name, or remove that one first.');
+}
+
+function pemOf(key: KeyObject): string {
+  return key.export({ type: 'pkcs8', format: 'pem' }).toString();
+}
+
+function isSameKey(one: KeyObject, other: KeyObject): boolean {
+  return createPublicKey(one).equals(createPublicKey(other));
+}
+
+async function newKey(type: CaRequest['keyType']): Promise<KeyObject> {
+  const generate = promisify(generateKeyPair);
+  const pair =
+    type === 'rsa' ? generate('rsa', { modulusLength: RSA_BITS }) : generate('ec', { namedCurve: 'prime256v1' });
+  return (await pair).privateKey;
+}
+
+const FIELDS = ['C', 'ST', 'L', 'O', 'OU', 'DC', 'CN'];
+
+/** A separator counts only before the next field, so "O=Example, Inc." is one value. */
+function namePartsOf(subject: string): Record<string, string[]>[] {
+  const parts = subject.replace(/^\s*\//, '').split(/\s*[,/]\s*(?=\w+\s*=)/);
+  return parts.map((part) => {
+    const [, field = '', value = ''] = /^\s*(\w+)\s*=\s*(\S.*?)\s*$/.exec(part) ?? [];
+    if (FIELDS.includes(field.toUpperCase())) return { [field.toUpperCase()]: [value] };
+    throw badCa(
+      `"${part}" is no part of a subject.`,
+      `Write it like "O=Example, CN=Orders CA", with the fields ${FIELDS.join(', ')}.`,
+    );
+  });
+}

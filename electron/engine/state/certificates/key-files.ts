@@ -1,0 +1,98 @@
+/**
+ * Stores certificates and keys as `<name>.pem` and `<name>.key` (folders 0700, files 0600). Each file is written
+ * atomically, even if the power fails. The key is always written and moved before its certificate. So there is never
+ * a certificate without its key.
+ */
+
+import { randomBytes } from 'node:crypto';
+import { mkdir, open, readdir, readFile, rename } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { decodeText } from '../../../contract/text-file.ts';
+import { syncFolder } from '../computer/private-files.ts';
+import { certificatesIn, type KeyPair } from './certificates.ts';
+
+export const AUTHORITY = 'ca';
+
+/** The certificates in `ca.pem` of these folders, each once. */
+export async function loadAuthorities(folders: readonly string[]): Promise<string[]> {
+  const texts = await Promise.all(folders.map((folder) => loadCertificate([folder], AUTHORITY)));
+  return [...new Set(texts.flatMap((text) => certificatesIn(text ?? '')))];
+}
+
+/** Names of the certificates in a folder, which may be missing. */
+export async function pairNamesIn(folder: string): Promise<string[]> {
+  const files = await readdir(folder).catch(noneOf);
+  return files.filter((file) => file.endsWith('.pem')).map((file) => file.slice(0, -'.pem'.length));
+}
+
+/** Reads each of the two files from the first folder that has it. null: no folder has the certificate. */
+export async function loadPair(folders: readonly string[], name: string): Promise<KeyPair | null> {
+  const certificate = await readFirst(folders, `${name}.pem`);
+  if (certificate === null) return null;
+  const key = await readFirst(folders, `${name}.key`);
+  if (key === null) throw new Error(`${name}.key is missing next to ${name}.pem in ${listed(folders)}`);
+  return { certificate, key };
+}
+
+/** Reads only the certificate. Its key may be elsewhere. */
+export function loadCertificate(folders: readonly string[], name: string): Promise<string | null> {
+  return readFirst(folders, `${name}.pem`);
+}
+
+export function loadKey(folders: readonly string[], name: string): Promise<string | null> {
+  return readFirst(folders, `${name}.key`);
+}
+
+export async function savePair(folder: string, name: string, pair: KeyPair): Promise<KeyPair> {
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+  await writeDurably(join(folder, `${name}.key`), pair.key);
+  await writeDurably(join(folder, `${name}.pem`), pair.certificate);
+  return pair;
+}
+
+/** Moves all pairs to `to`, and replaces pairs with the same name. Can be repeated after an interruption. */
+export async function movePairs(from: string, to: string): Promise<void> {
+  const names = (await readdir(from).catch(noneOf)).filter((file) => /\.(key|pem)$/.test(file));
+  const keysFirst = names.toSorted((a, b) => Number(b.endsWith('.key')) - Number(a.endsWith('.key')));
+  for (const file of keysFirst) await rename(join(from, file), join(to, file));
+  if (names.length > 0) await syncFolder(to);
+}
+
+/** null: the file does not exist. */
+export function readText(path: string): Promise<string | null> {
+  return readFile(path).then(decodeText, (error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return null;
+    throw error;
+  });
+}
+
+/**
+ * Writes a file atomically with mode 0600: to a temporary file, which is synced and renamed. Then the folder is
+ * synced.
+ */
+export async function writeDurably(path: string, content: string): Promise<void> {
+  const aside = `${path}.${randomBytes(4).toString('hex')}`;
+  const file = await open(aside, 'wx', 0o600);
+  try {
+    await file.writeFile(content);
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+  await rename(aside, path);
+  await syncFolder(dirname(path));
+}
+
+async function readFirst(folders: readonly string[], file: string): Promise<string | null> {
+  for (const folder of folders) {
+    const text = await readText(join(folder, file));
+    if (text !== null) return text;
+  }
+  return null;
+}
+
+function noneOf(error: NodeJS.ErrnoException): string[] {
+  if (error.code === 'ENOENT') return [];
+  throw error;
+}

@@ -1,0 +1,50 @@
+/** Which names the certificates of a node carry. */
+import { X509Certificate } from 'node:crypto';
+import { clientAddressOf, type NodeAddresses } from '../../../../cluster-node/contract/node-addresses.ts';
+import type { StoredCluster, StoredMember } from '../store/records.ts';
+import { clientApiLeaf, isIssuedFor, type LeafRequest, peerLeaf } from './certificates.ts';
+
+/** `tlsSans`: the cluster's further names. */
+export function leavesOf(member: StoredMember, tlsSans: readonly string[]): Record<'peer' | 'client', LeafRequest> {
+  const { nodeId, address } = member;
+  return {
+    peer: peerLeaf(nodeId, address),
+    client: clientApiLeaf(nodeId, ...namesForClients(member, tlsSans)),
+  };
+}
+
+/** All that an intermediate signs. A certificate for localhost would be trusted on every computer of the company. */
+export function namesForClients(
+  member: NodeAddresses & Pick<StoredMember, 'formerAddresses'>,
+  tlsSans: readonly string[],
+): string[] {
+  return [...new Set([clientAddressOf(member), ...(member.formerAddresses ?? []), ...tlsSans])];
+}
+
+/** The further names to issue with. Other ones that are configured wait until an apply begins. */
+export function namesInEffect(
+  cluster: Pick<StoredCluster, 'lifecycle' | 'settings' | 'lastApplied'>,
+): readonly string[] {
+  const applied = cluster.lifecycle === 'provisioned' ? cluster.lastApplied : undefined;
+  return (applied ?? cluster).settings?.tlsSans ?? [];
+}
+
+/** Names of the node's own host. A certificate of the cluster's own authority fits with and without them. */
+const LOCAL = /^(DNS:|IP Address:)?(localhost|127\.0\.0\.1|::1|0:0:0:0:0:0:0:1)$/;
+
+/** For a certificate of an intermediate, which has local names only if they were asked for. */
+export function hasExactly(certificate: string, hosts: readonly string[]): boolean {
+  const names = new X509Certificate(certificate).subjectAltName?.split(', ') ?? [];
+  const has = (host: string) => names.includes(`DNS:${host}`) || isIssuedFor(certificate, host);
+  return hosts.every(has) && names.length <= hosts.length;
+}
+
+/** True if the certificate has the requested host names and addresses, and no others. */
+export function hasNamesOf(certificate: string, { hosts }: LeafRequest): boolean {
+  const names = new X509Certificate(certificate).subjectAltName?.split(', ') ?? [];
+  const found = names.filter((name) => /^(DNS|IP Address):/.test(name) && !LOCAL.test(name));
+  // The first one is the node's address, even if it is local.
+  const has = (host: string, at: number) =>
+    (at > 0 && LOCAL.test(host)) || names.includes(`DNS:${host}`) || isIssuedFor(certificate, host);
+  return hosts.every(has) && found.length <= hosts.filter((host) => !LOCAL.test(host)).length;
+}

@@ -1,0 +1,91 @@
+/** What is unfinished about a cluster's certificates, with the way to finish it. Pure. */
+import type { NodeSample } from '../../../../../cluster-node/contract/sample.ts';
+import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import { type ClusterKeysView, wayToRenew } from '../../../../contract/certificates.ts';
+import { type Advice, advice } from '../../failures/pure/advice.ts';
+
+/** The authority that the cluster has after a replacement is abandoned. */
+export type Abandoned = 'sameAuthority' | 'oldAuthority' | 'newAuthority';
+
+export interface KeysState extends ClusterKeysView {
+  /** Ids of the nodes that the last replacement had to leave out. */
+  readonly leftOut: readonly string[];
+  /** When the newest authority that this console knows became valid. */
+  readonly newestSinceUnixMs?: number;
+  /** Missing: this console is in no replacement that it could abandon. */
+  readonly ifAbandoned?: Abandoned;
+  /** The unfinished replacement is that of the authority, and only that order continues it. */
+  readonly isAuthorityOrdered?: true;
+  /** Paths of certificates on this computer that cannot be read. */
+  readonly damaged?: readonly string[];
+}
+
+interface Observed {
+  readonly cluster: { readonly name: string };
+  readonly keys?: KeysState | null;
+  readonly members: readonly { readonly nodeId: string; readonly name: string; readonly fresh: boolean }[];
+}
+
+const sentences = {
+  interrupted: 'The replacement of its certificates is not finished. Continue it.',
+  paused:
+    'The replacement of its CA is not finished: both are trusted. Give all clients their new files, then finish it.',
+  keepsFormer:
+    'Its nodes still trust a CA whose key is not on this computer. Give all clients their new files, then finish the replacement.',
+} as const;
+
+/** Finishing here would drop the newer authority, and with it every client that has moved. */
+export function whenSuperseded(cluster: string): Advice {
+  return advice(
+    'Another console began to replace its CA, and the new key is not on this computer. Finish the replacement there. If that console is lost, put a new CA in place: clients keep working.',
+    { kind: 'replaceLostAuthority', cluster },
+  );
+}
+
+/**
+ * A member that trusts only authorities that are newer than all of this console's. Then another console has replaced
+ * the authority, and the nodes refuse this one's files. During its own replacement, a console has the newest elsewhere.
+ */
+export function underLaterAuthority<Member extends { readonly sample: Pick<NodeSample, 'certificates'> | null }>(
+  members: readonly Member[],
+  keys: KeysState | null | undefined,
+): Member | undefined {
+  const known = keys?.ifAbandoned === undefined ? keys?.newestSinceUnixMs : undefined;
+  return members.find(({ sample }) => known !== undefined && (sample?.certificates?.trustsSinceUnixMs ?? 0) > known);
+}
+
+export function sayLaterAuthority(cluster: string, host: string | undefined): Advice {
+  return advice(
+    `Another console has replaced the CA of ${cluster}. The nodes refuse the key and the clients' files on this computer. Take the cluster over again.`,
+    { kind: 'adoptCluster', host },
+  );
+}
+
+export function unfinishedKeys({ cluster: { name: cluster }, keys, members }: Observed): Advice[] {
+  if (!keys) return [];
+  const { replacement } = keys;
+  if (replacement === 'superseded') return [whenSuperseded(cluster)];
+  const missing = members.filter(({ nodeId }) => keys.leftOut.includes(nodeId));
+  const silent = missing.filter(({ fresh }) => !fresh);
+  const orElse = silent.length === 0 ? '' : ' If a host is gone for good, remove or replace its node.';
+  const unfinished: Advice[] = [];
+  if (missing.length > 0 && replacement !== 'interrupted')
+    unfinished.push(
+      advice(
+        `The last replacement of certificates left out ${listed(missing.map(({ name }) => name))}. Replace them again once every host answers.${orElse}`,
+        wayToRenew(cluster, keys),
+        ...silent.map(({ name: node }) => ({ kind: 'removeNode', cluster, node }) as const),
+      ),
+    );
+  if (replacement === null) return unfinished;
+  const again = keys.isAuthorityOrdered ? 'continueAuthority' : 'rotateCertificates';
+  const kind = replacement === 'interrupted' ? again : 'finishAuthority';
+  const giveUp = keys.ifAbandoned === 'oldAuthority' ? [{ kind: 'abandonChange', cluster } as const] : [];
+  return [...unfinished, advice(sentences[replacement], { kind, cluster }, ...giveUp)];
+}
+
+export function sayDamagedKeys({ cluster, keys }: Observed): Advice[] {
+  if (!keys?.damaged) return [];
+  const text = `Damaged on this computer: ${listed(keys.damaged)}. Replace the certificates, which writes new ones.`;
+  return [advice(text, wayToRenew(cluster.name, keys))];
+}

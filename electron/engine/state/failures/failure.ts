@@ -1,0 +1,118 @@
+/**
+ * Failures with a next step for the operator. The engine throws them as `FailureError`. The contract's calls return the
+ * `Failure` in it.
+ */
+import type { FailureKind } from '../../../contract/failure-kinds.ts';
+import { type Failure, failureSchema } from '../../../contract/model.ts';
+import { remediesSchema } from '../../../contract/remedies.ts';
+
+const MAX_STDERR_BYTES = 4096;
+
+/** What is known where the failure is thrown. Callers fill in the rest. */
+export type FailureFacts = Pick<Failure, 'kind' | 'message' | 'nextStep'> & Partial<Failure>;
+
+/** A failure with its next step. `message` is one sentence and never contains a secret. */
+export class FailureError extends Error {
+  readonly failure: Failure;
+
+  constructor(facts: FailureFacts, options?: ErrorOptions) {
+    super(facts.message, options);
+    this.name = 'FailureError';
+    this.failure = completed(facts);
+  }
+}
+
+function completed(facts: FailureFacts): Failure {
+  const stderr = facts.stderr ?? null;
+  return {
+    kind: facts.kind,
+    message: facts.message,
+    host: facts.host ?? null,
+    step: facts.step ?? null,
+    command: facts.command ?? null,
+    exitCode: facts.exitCode ?? null,
+    stderr: stderr === null || stderr === '' ? null : bounded(stderr),
+    nextStep: facts.nextStep,
+    ...(facts.remedies && { remedies: facts.remedies }),
+    ...(facts.exitReason && { exitReason: facts.exitReason }),
+    ...(facts.line !== undefined && { line: facts.line }),
+  };
+}
+
+/** Keeps the end of the text, because commands print the reason last. */
+function bounded(text: string): string {
+  const bytes = Buffer.from(text, 'utf8');
+  return bytes.length <= MAX_STDERR_BYTES
+    ? text
+    : `…${bytes.subarray(bytes.length - MAX_STDERR_BYTES + 3).toString('utf8')}`;
+}
+
+/** A check cannot know whether the operation has changed anything yet. The caller that knows adds it. */
+export function beforeChanges(facts: FailureFacts): FailureFacts {
+  return { ...facts, message: `${facts.message} Nothing was changed.` };
+}
+
+/** Where the failure happened. Used for what the error itself does not contain. */
+export interface FailureContext {
+  readonly host?: string | null;
+  readonly step?: string | null;
+}
+
+/**
+ * Converts anything that was thrown. Recognises the typed errors of other folders (SSH, lab, etcd) by their fields, so
+ * this file does not import them.
+ */
+export function failureOf(error: unknown, place: FailureContext = {}): Failure {
+  if (error instanceof FailureError)
+    return {
+      ...error.failure,
+      host: error.failure.host ?? place.host ?? null,
+      step: error.failure.step ?? place.step ?? null,
+    };
+  const fields = fieldsOf(error);
+  return completed({
+    kind: (fields.text('kind') as FailureKind | null) ?? (isAbort(error) ? 'aborted' : 'internal'),
+    // `problem` does not repeat what is in the other fields.
+    message: fields.text('problem') ?? (error instanceof Error ? error.message : String(error)),
+    host: fields.text('host') ?? place.host ?? null,
+    step: place.step ?? null,
+    command: fields.text('command'),
+    exitCode: fields.integer('exitCode'),
+    stderr: fields.text('stderr'),
+    nextStep: fields.text('nextStep') ?? nextStepAfter(error),
+    remedies: fields.remedies,
+    exitReason: fields.exitReason,
+  });
+}
+
+function nextStepAfter(error: unknown): string {
+  if (isAbort(error)) return 'Run it again. Completed steps are kept.';
+  if (isDiskFull(error)) return "Free space on the disk of this console's state folder, then run it again.";
+  return 'Check the engine log, then run it again.';
+}
+
+/** SQLITE_FULL, or ENOSPC from the system. */
+export function isDiskFull(error: unknown): boolean {
+  const { errcode, code } = (error ?? {}) as { errcode?: unknown; code?: unknown };
+  return errcode === 13 || code === 'ENOSPC';
+}
+
+export function isAbort(error: unknown): boolean {
+  return error instanceof Error && (error.name === 'AbortError' || ('kind' in error && error.kind === 'aborted'));
+}
+
+function fieldsOf(error: unknown) {
+  const record: Record<string, unknown> = typeof error === 'object' && error !== null ? { ...error } : {};
+  return {
+    remedies: remediesSchema.safeParse(record['remedies']).data,
+    exitReason: failureSchema.shape.exitReason.parse(record['exitReason']),
+    text(name: string): string | null {
+      const value = record[name];
+      return typeof value === 'string' && value !== '' ? value : null;
+    },
+    integer(name: string): number | null {
+      const value = record[name];
+      return typeof value === 'number' && Number.isInteger(value) ? value : null;
+    },
+  };
+}

@@ -1,0 +1,56 @@
+/** Texts for the operator that keep their remedies while they are combined into failures, plans and previews. */
+import type { Failure } from '../../../../contract/model.ts';
+import type { Remedy } from '../../../../contract/remedies.ts';
+import { asSentence } from './wording.ts';
+
+interface WithRemedies {
+  readonly remedies?: readonly Remedy[] | undefined;
+}
+
+/** Complete sentences, and the remedies that they recommend. A plain string has none. */
+export type Advice = string | (WithRemedies & { readonly text: string });
+
+export function advice(text: string, ...remedies: readonly Remedy[]): Advice {
+  return { text, remedies };
+}
+
+/** `then` continues the sentence. */
+export function seeLog(names: { readonly cluster: string; readonly node: string }, then = ''): Advice {
+  return advice(`See the log of ${names.node}${then}.`, { kind: 'showLog', ...names });
+}
+
+export function textOf(one: Advice): string {
+  return typeof one === 'string' ? one : one.text;
+}
+
+/** The field `remedies` with those of all sources, to be spread into a result. Empty if they have none. */
+export function remediesOf(sources: readonly (Advice | WithRemedies | null | undefined)[]): WithRemedies {
+  const remedies = sources.flatMap((one) => (typeof one === 'string' ? [] : (one?.remedies ?? [])));
+  return remedies.length === 0 ? {} : { remedies };
+}
+
+export function joined(parts: readonly Advice[], separator = ' '): Advice {
+  return { text: parts.map(textOf).join(separator), ...remediesOf(parts) };
+}
+
+type NextStep = Pick<Failure, 'nextStep' | 'remedies'>;
+
+/** The fields `nextStep` and `remedies` of a failure, with one line for each part. */
+export function asNextStep(...lines: readonly Advice[]): NextStep {
+  return { nextStep: lines.map(textOf).join('\n'), remedies: remediesOf(lines).remedies };
+}
+
+export function nextStepOf({ nextStep, remedies }: NextStep): Advice {
+  return { text: nextStep, remedies };
+}
+
+/** A failure's message and next step as one line. */
+export function failureAsAdvice(failure: NextStep & Pick<Failure, 'message'>): Advice {
+  const nextStep = failure.nextStep.replaceAll('\n', ' ');
+  return joined([asSentence(failure.message), nextStepOf({ ...failure, nextStep })]);
+}
+
+/** The fields `refusals`, `warnings` and `remedies` of a plan or preview. */
+export function objections(refusals: readonly Advice[], warnings: readonly Advice[]) {
+  return { refusals: refusals.map(textOf), warnings: warnings.map(textOf), ...remediesOf([...warnings, ...refusals]) };
+}

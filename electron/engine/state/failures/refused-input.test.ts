@@ -1,0 +1,40 @@
+import { createRouterClient, implement, os } from '@orpc/server';
+import { expect, it } from 'vitest';
+import * as z from 'zod';
+import { clusterCalls } from '../../../contract/clusters.ts';
+import { answerFailures } from './failed-calls.ts';
+
+const calls = { plan: clusterCalls.plan };
+const plan = implement(calls).plan.handler(() => {
+  throw new Error('The input was not refused.');
+});
+const client = createRouterClient(implement(calls).use(answerFailures).router({ plan }), { context: {} });
+
+it('names the field and its rule, and does not repeat what was given', async () => {
+  const request = { name: 'Orders_2', hostIds: ['h-00000001'], peerPort: 99_999, clientPort: null };
+  await expect(client.plan(request)).rejects.toMatchObject({
+    code: 'FAILED',
+    data: {
+      kind: 'badInput',
+      message:
+        'The input is not valid. name: use lower-case letters, digits and hyphens, 32 at most; peerPort: Too big: expected number to be <=65535.',
+      nextStep: 'Nothing was changed. Correct the input, then try again.',
+    },
+  });
+});
+
+it('names a place in a list', async () => {
+  const request = { name: 'orders', hostIds: ['h-00000001', 'alpha'], peerPort: null, clientPort: null };
+  await expect(client.plan(request)).rejects.toMatchObject({
+    data: { message: 'The input is not valid. hostIds.1: a host id is "h-" and 8 letters or digits.' },
+  });
+});
+
+it('words the rules that have no message of their own', async () => {
+  const input = z.object({ id: z.string().regex(/^a$/), name: z.string().min(1) });
+  const call = os.input(input).handler(() => null);
+  const other = createRouterClient(os.use(answerFailures).router({ call }), { context: {} });
+  await expect(other.call({ id: 'b', name: '' })).rejects.toMatchObject({
+    data: { message: 'The input is not valid. id: it has the wrong format; name: it is empty.' },
+  });
+});

@@ -1,0 +1,317 @@
+/**
+ * An operation is a request that is followed to its end. It has steps, each on one host or on the whole cluster. This
+ * class runs operations, stores them, and reports their progress.
+ *
+ * Every operation ends. If its body throws, it has failed. If the engine is killed meanwhile, the next engine on the
+ * same state folder marks it `unknown`, because nobody saw its end.
+ */
+import type { Logger } from 'pino';
+import type { Operation, OperationStep } from '../../../contract/model.ts';
+import { type Remedy } from '../../../contract/remedies.ts';
+import { FailureError, failureOf, isAbort } from '../failures/failure.ts';
+import { remediesOf } from '../failures/pure/advice.ts';
+import { newId } from '../store/ids.ts';
+import type { FleetStore } from '../store/store.ts';
+import { latest } from './latest.ts';
+
+const PROGRESS_INTERVAL_MS = 100;
+
+export interface StepName {
+  /** null: the step concerns the whole operation. */
+  readonly hostId: string | null;
+  readonly host: string | null;
+  /** A few words, such as "Upload runtime". Unique for each host of an operation. */
+  readonly step: string;
+  readonly verb?: OperationStep['verb'];
+  /** The step cleans up, so it also runs after the operation was stopped. */
+  readonly runsAfterStop?: true;
+}
+
+export interface StepResult {
+  readonly state: 'succeeded' | 'unchanged' | 'skipped' | 'unknown';
+  readonly detail: string | null;
+}
+
+export interface StepReport {
+  /** `ratio` is from 0 to 1. Shown at most ten times a second. */
+  progress(ratio: number, detail?: string): void;
+}
+
+/** Passed to the body of an operation. */
+export interface OperationRun {
+  readonly operationId: string;
+  /** Aborts when the operation is stopped or the engine closes. */
+  readonly signal: AbortSignal;
+  /** Sets the cluster that the operation concerns, if that is only known later. */
+  concerns(clusterId: string): void;
+  /** Adds remedies for the operation's outcome or failure. */
+  recommend(remedies: readonly Remedy[] | undefined): void;
+  /** Adds future steps as `pending`, so that the operator sees them. Existing steps stay. */
+  announce(steps: readonly StepName[]): void;
+  /** Runs one step. An error is recorded as the step's failure and thrown again as a FailureError. */
+  step<R extends StepResult>(name: StepName, action: (report: StepReport) => Promise<R>): Promise<R>;
+}
+
+export interface OperationSpec {
+  readonly kind: Operation['kind'];
+  readonly title: string;
+  readonly clusterId?: string | null;
+  readonly nodeId?: string | null;
+  /** Ids of the hosts and clusters that it keeps other changes away from, without naming them. */
+  readonly reserves?: readonly string[];
+  /** The running operation that this one is a part of. That one reserves the cluster until its own end. */
+  readonly partOf?: string | undefined;
+}
+
+export type RunningOperation = Operation & Pick<OperationSpec, 'reserves' | 'partOf'>;
+
+interface Entry extends Pick<OperationSpec, 'partOf'> {
+  readonly operation: Operation;
+  readonly reserves: string[];
+  readonly abort: AbortController;
+  done: Promise<void>;
+}
+
+/** Returns the outcome as one sentence. `unknown`: nobody can tell how it ended. */
+export type OperationBody = (run: OperationRun) => Promise<string | { state: 'unknown'; outcome: string }>;
+
+export class Operations {
+  readonly #store: FleetStore;
+  readonly #log: Logger;
+  readonly #clock: () => number;
+  readonly #running = new Map<string, Entry>();
+  /**
+   * Ended operations whose end could not be stored because the disk was full. The next engine will mark them as
+   * interrupted.
+   */
+  readonly #unstored = new Map<string, Operation>();
+  readonly #listeners = new Set<(operation: Operation) => void>();
+
+  constructor(options: { store: FleetStore; log: Logger; clock: () => number }) {
+    this.#store = options.store;
+    this.#log = options.log;
+    this.#clock = options.clock;
+    this.#endWhatWasInterrupted();
+  }
+
+  /** Starts the body and returns without waiting for it. If the store throws, nothing is started. */
+  begin(spec: OperationSpec, body: OperationBody): Operation {
+    const operation: Operation = {
+      operationId: newId('o'),
+      kind: spec.kind,
+      title: spec.title,
+      clusterId: spec.clusterId ?? null,
+      nodeId: spec.nodeId ?? null,
+      state: 'running',
+      startedAtUnixMs: this.#clock(),
+      endedAtUnixMs: null,
+      steps: [],
+      outcome: null,
+      failure: null,
+    };
+    this.#store.putOperation(operation);
+    const abort = new AbortController();
+    const { partOf, reserves = [] } = spec;
+    const entry = { operation, partOf, reserves: [...reserves], abort, done: Promise.resolve() };
+    if (partOf && spec.clusterId) this.#running.get(partOf)?.reserves.push(spec.clusterId);
+    this.#running.set(operation.operationId, entry);
+    this.#tell(operation);
+    entry.done = this.#run(operation, abort.signal, body);
+    return structuredClone(operation);
+  }
+
+  async #run(operation: Operation, signal: AbortSignal, body: OperationBody): Promise<void> {
+    try {
+      const result = await body(this.#runOf(operation, signal));
+      operation.state = typeof result === 'string' ? 'succeeded' : result.state;
+      operation.outcome = typeof result === 'string' ? result : result.outcome;
+    } catch (error) {
+      // An aborted body may have stopped before, during or after a change. Nobody knows which.
+      operation.state = signal.aborted && isAbort(error) ? 'unknown' : 'failed';
+      const failure = failureOf(error);
+      operation.failure = { ...failure, ...remediesOf([operation, failure]) };
+      operation.outcome = operation.failure.message;
+      // The caller gets the failure. Unexpected errors also go to the log.
+      const level = operation.failure.kind === 'internal' ? 'warn' : 'info';
+      this.#log[level]({ operation: operation.operationId, kind: operation.kind, err: error }, 'operation failed');
+    }
+    operation.endedAtUnixMs = this.#clock();
+    for (const step of operation.steps) if (step.state === 'pending') step.state = 'skipped';
+    this.#running.delete(operation.operationId);
+    this.#changed(operation);
+  }
+
+  #runOf(operation: Operation, signal: AbortSignal): OperationRun {
+    return {
+      operationId: operation.operationId,
+      signal,
+      concerns: (clusterId) => {
+        operation.clusterId = clusterId;
+        this.#changed(operation);
+      },
+      recommend: (remedies) => void Object.assign(operation, remediesOf([operation, { remedies }])),
+      announce: (steps) => {
+        for (const name of steps) this.#stepOf(operation, name);
+        this.#changed(operation);
+      },
+      step: (name, action) => this.#runStep({ operation, signal, name }, action),
+    };
+  }
+
+  async #runStep<R extends StepResult>(
+    at: { operation: Operation; signal: AbortSignal; name: StepName },
+    action: (report: StepReport) => Promise<R>,
+  ): Promise<R> {
+    const step = this.#stepOf(at.operation, at.name);
+    if (!at.name.runsAfterStop) at.signal.throwIfAborted();
+    if (at.name.verb) step.verb = at.name.verb;
+    Object.assign(step, { state: 'running', startedAtUnixMs: this.#clock(), endedAtUnixMs: null, failure: null });
+    this.#changed(at.operation);
+    try {
+      const result = await action(this.#reportOf(at.operation, step));
+      step.state = result.state;
+      step.detail = result.detail;
+      return result;
+    } catch (error) {
+      step.state = at.signal.aborted && isAbort(error) ? 'unknown' : 'failed';
+      step.failure = failureOf(error, at.name);
+      step.detail = step.failure.message;
+      throw isAbort(error) ? error : new FailureError(step.failure, { cause: error });
+    } finally {
+      step.endedAtUnixMs = this.#clock();
+      step.progressRatio = null;
+      this.#changed(at.operation);
+    }
+  }
+
+  #reportOf(operation: Operation, step: OperationStep): StepReport {
+    let shownAt = Number.NEGATIVE_INFINITY;
+    return {
+      progress: (ratio, detail) => {
+        step.progressRatio = Math.min(1, Math.max(0, ratio));
+        if (detail !== undefined) step.detail = detail;
+        const now = this.#clock();
+        if (now - shownAt < PROGRESS_INTERVAL_MS) return;
+        shownAt = now;
+        this.#tell(operation);
+      },
+    };
+  }
+
+  #stepOf(operation: Operation, name: StepName): OperationStep {
+    const known = operation.steps.find((step) => step.hostId === name.hostId && step.step === name.step);
+    if (known) return known;
+    const step: OperationStep = {
+      hostId: name.hostId,
+      host: name.host,
+      step: name.step,
+      state: 'pending',
+      detail: null,
+      progressRatio: null,
+      startedAtUnixMs: null,
+      endedAtUnixMs: null,
+      failure: null,
+    };
+    operation.steps.push(step);
+    return step;
+  }
+
+  /** Throws FailureError `notFound`. */
+  get(operationId: string): Operation {
+    const running = this.#running.get(operationId);
+    if (running) return structuredClone(running.operation);
+    const ended = this.#unstored.get(operationId) ?? this.#store.getOperation(operationId);
+    if (ended) return ended;
+    throw new FailureError({
+      kind: 'notFound',
+      message: `There is no operation ${operationId}.`,
+      nextStep: 'Only the last 500 operations are kept; look at the event list.',
+    });
+  }
+
+  /** All running operations and the last `ended` ones that have ended, newest first. */
+  recent(ended: number): Operation[] {
+    const running = [...this.#running.values()].map((entry) => structuredClone(entry.operation));
+    const over = this.#store
+      .listOperations(ended + running.length)
+      .filter((one) => !this.#running.has(one.operationId))
+      .map((one) => this.#unstored.get(one.operationId) ?? one);
+    return [...running, ...over.slice(0, ended)].sort((a, b) => b.startedAtUnixMs - a.startedAtUnixMs);
+  }
+
+  /** All running operations, oldest first. */
+  running(): RunningOperation[] {
+    return [...this.#running.values()].map(({ operation, reserves, partOf }) =>
+      structuredClone({ ...operation, reserves, partOf }),
+    );
+  }
+
+  /** Yields the operation now and after each change, until it ends. Throws FailureError `notFound`. */
+  watch(operationId: string, signal?: AbortSignal): AsyncGenerator<Operation, void, void> {
+    return latest({
+      read: () => this.get(operationId),
+      subscribe: (onChange) => this.onChange((operation) => operation.operationId === operationId && onChange()),
+      isLast: (operation) => operation.endedAtUnixMs !== null,
+      signal,
+    });
+  }
+
+  /** Waits until the operation has ended. Throws FailureError `notFound`. */
+  async settled(operationId: string): Promise<Operation> {
+    await this.#running.get(operationId)?.done;
+    return this.get(operationId);
+  }
+
+  /** Asks the operation to stop, and waits until it has. Throws FailureError `notFound`. */
+  stop(operationId: string): Promise<Operation> {
+    this.#running.get(operationId)?.abort.abort();
+    return this.settled(operationId);
+  }
+
+  /** Calls the listener after each change of any operation. Returns a function that unsubscribes. */
+  onChange(listener: (operation: Operation) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** Stops all running operations and waits until they have ended. */
+  async close(): Promise<void> {
+    const entries = [...this.#running.values()];
+    for (const entry of entries) entry.abort.abort();
+    await Promise.all(entries.map((entry) => entry.done));
+  }
+
+  /** Never throws: the operation continues even if it cannot be stored. */
+  #changed(operation: Operation): void {
+    try {
+      this.#store.putOperation(operation);
+    } catch (error) {
+      this.#log.error({ operation: operation.operationId, err: error }, 'operation not stored');
+      if (operation.endedAtUnixMs !== null) this.#unstored.set(operation.operationId, operation);
+    }
+    this.#tell(operation);
+  }
+
+  #tell(operation: Operation): void {
+    for (const listener of this.#listeners)
+      try {
+        listener(operation);
+      } catch (error) {
+        this.#log.error(
+          { operation: operation.operationId, err: error },
+          'a listener failed on a change of an operation',
+        );
+      }
+  }
+
+  #endWhatWasInterrupted(): void {
+    for (const operation of this.#store.listRunningOperations()) {
+      for (const step of operation.steps) {
+        if (step.state === 'running') step.state = 'unknown';
+        if (step.state === 'pending') step.state = 'skipped';
+      }
+      const outcome = 'The engine ended during this operation. It is unknown how far it got.';
+      this.#store.putOperation({ ...operation, state: 'unknown', endedAtUnixMs: this.#clock(), outcome });
+    }
+  }
+}

@@ -1,0 +1,263 @@
+/** Records of the store: the wanted fleet. Uses the contract's schemas where they fit. */
+import { isDeepStrictEqual } from 'node:util';
+import * as z from 'zod';
+import { clusterSettingsSchema } from '../../../../cluster-node/contract/cluster-settings.ts';
+import { dutiesSchema } from '../../../../cluster-node/contract/duties.ts';
+import { generationSchema } from '../../../../cluster-node/contract/generation.ts';
+import {
+  clientAddressOf,
+  clientEndpointOf,
+  type NodeAddresses,
+} from '../../../../cluster-node/contract/node-addresses.ts';
+import {
+  listeningSchema,
+  type MemberAddress,
+  memberAddressSchema,
+} from '../../../../cluster-node/contract/node-config.ts';
+import { revocationSchema } from '../../../contract/cas.ts';
+import {
+  clusterIdSchema,
+  folderSchema,
+  hostAddressSchema,
+  hostFactsSchema,
+  hostIdSchema,
+  nameSchema,
+  placeSchema,
+} from '../../../contract/model.ts';
+import { reseedCommandSchema } from '../../../contract/reseed-command.ts';
+
+export const originSchema = z.enum(['operator', 'lab']);
+
+export const storedHostSchema = hostAddressSchema.extend({
+  hostId: hostIdSchema,
+  origin: originSchema,
+  addedAtUnixMs: z.number(),
+  /** The last known facts. null: never gathered. */
+  facts: hostFactsSchema.nullable(),
+  /**
+   * Identifies the place that a login reaches: machine id, boot id, and device and inode of the home folder. Two hosts
+   * with the same place are the same machine and login. null: never gathered.
+   */
+  place: z
+    .object({
+      machineId: z.string().nullable(),
+      bootId: z.string().nullable(),
+      homeDevice: z.string(),
+      homeInode: z.string(),
+    })
+    .nullable(),
+});
+export type StoredHost = z.infer<typeof storedHostSchema>;
+
+/** The snapshot that the first members begin with. */
+export const seedSchema = z.object({
+  slot: z.number().int(),
+  sha256: z.string(),
+  bytes: z.number().int(),
+  revisionBump: z.number().int().default(0),
+  isPlanted: z.boolean(),
+});
+
+/** How a generation after the first began. */
+const beginningSchema = z.object({
+  generation: z.number().int(),
+  kind: z.enum(['restore', 'undoRestore', 'recover']),
+  beganAtUnixMs: z.number(),
+  seed: seedSchema,
+  /** The revision that it begins with. */
+  revision: z.number().int(),
+  /** How many members the previous generation had at its end. */
+  membersBefore: z.number().int(),
+  /** It is known to have taken a write. Until then it supersedes nobody, and is not the one to go back to. */
+  hasServed: z.boolean(),
+});
+export type Beginning = z.infer<typeof beginningSchema>;
+
+export const storedMemberSchema = memberAddressSchema.extend({
+  ...listeningSchema.shape,
+  clusterId: clusterIdSchema,
+  hostId: hostIdSchema,
+  /** Absolute path of the folder that was chosen for its data. null: the default folder of the place. */
+  dataFolder: folderSchema.nullable().default(null),
+  /** For a node that was added later: the members that it contacts first. null: a founder. */
+  joined: z
+    .object({ contacts: z.array(memberAddressSchema) })
+    .nullable()
+    .default(null),
+  /** Its address in the cluster's log, if the host has a different address now. null: the same. */
+  loggedAddress: memberAddressSchema.shape.address.nullable().default(null),
+  /** Its `clientAddress` in the log, if it has a different one now. null: the log has none. Absent: the same. */
+  loggedClientAddress: memberAddressSchema.shape.address.nullish(),
+  /**
+   * Where clients reached it before its last move. Its certificate still names these, because a node loads the new
+   * certificate before it moves.
+   */
+  formerAddresses: z.array(memberAddressSchema.shape.address).optional(),
+  /** The cluster has removed it, but its files are still on the host. */
+  isLeaving: z.boolean().default(false),
+  /**
+   * Only for a leaving member that a recovery has left behind. `hasStoodDown`: it can never start again. `isRival`:
+   * another console has made it a member of a second cluster.
+   */
+  former: z.object({ hasStoodDown: z.boolean(), isRival: z.boolean().optional() }).optional(),
+  /** With `isLeaving`: it was given up while it joined, and the next apply is to remove it. */
+  isAbandoned: z.boolean().optional(),
+  /**
+   * Its data is being moved from one folder to another; both as in `dataFolder`. `isCopied`: the new folder is complete
+   * and in use.
+   */
+  moving: z
+    .object({ from: folderSchema.nullable(), to: folderSchema.nullable(), isCopied: z.boolean() })
+    .nullable()
+    .default(null),
+});
+export type StoredMember = z.infer<typeof storedMemberSchema>;
+
+const lifecycleSchema = z.enum(['provisioning', 'provisioned', 'incomplete', 'destroying']);
+
+/** A restore or recovery, from before it stops the first node until it has finished or is abandoned. */
+const oneOrderSchema = z.object({
+  command: reseedCommandSchema,
+  /** The one that it begins. */
+  generation: generationSchema,
+  /** The nodes that it has stopped and fenced, or was about to. */
+  fenced: z.array(z.object({ nodeId: z.string(), didRun: z.boolean() })),
+  /** What beginning the generation changes. */
+  before: z.object({
+    lifecycle: lifecycleSchema,
+    runtimeVersion: z.string(),
+    releaseVersion: z.string(),
+    founders: z.array(memberAddressSchema),
+    generation: generationSchema.optional(),
+    unmanaged: z.array(memberAddressSchema).optional(),
+    nodes: z.array(storedMemberSchema.omit({ clusterId: true, hostId: true })),
+  }),
+  /** See `ReseedStage`. */
+  abandon: z.enum(['abandoning', 'abandoned']).optional(),
+});
+/** `replaced`: the unfinished orders that it has taken the place of, newest first. Abandoning it returns to them. */
+const reseedOrderSchema = oneOrderSchema.extend({ replaced: z.array(oneOrderSchema).optional() });
+export type ReseedOrder = z.infer<typeof reseedOrderSchema>;
+
+export const storedClusterSchema = z.object({
+  clusterId: clusterIdSchema,
+  name: nameSchema,
+  origin: originSchema,
+  createdAtUnixMs: z.number(),
+  lifecycle: lifecycleSchema,
+  /** Versions that the nodes run. They are also names of folders on the hosts. */
+  runtimeVersion: z.string(),
+  releaseVersion: z.string(),
+  heartbeatMs: z.number().int(),
+  electionTimeoutMs: z.number().int(),
+  /** Absent in clusters of older releases, which therefore keep their whole history. */
+  settings: clusterSettingsSchema.optional(),
+  /** What its nodes do by themselves. Each host keeps a copy beside its node, so the record has none. */
+  duties: dutiesSchema.optional(),
+  /** Timeouts and settings as they were before a change that no apply has finished yet. */
+  lastApplied: z
+    .object({ heartbeatMs: z.number().int(), electionTimeoutMs: z.number().int(), settings: clusterSettingsSchema })
+    .optional(),
+  /** Which folders of a host it uses: see `hostPlace`. */
+  place: placeSchema.default('home'),
+  /**
+   * The cluster's first voters, which every node's configuration file names. Empty: the members have not changed since.
+   */
+  founders: z.array(memberAddressSchema).default([]),
+  /** Absent: it was never recovered or restored in place. Otherwise `founders` are those of this generation. */
+  generation: generationSchema.optional(),
+  /** Members that an etcd client has added and that no console has installed. */
+  unmanaged: z.array(memberAddressSchema).optional(),
+  /** Further authorities for clients, as PEM, and the revoked certificates. Absent: it never had any. */
+  trust: z.object({ clientCas: z.array(z.string()), revoked: z.array(revocationSchema) }).optional(),
+  /** One for each generation after the first, in order. */
+  beginnings: z.array(beginningSchema).optional(),
+  order: reseedOrderSchema.optional(),
+  /** While a destruction has deleted nothing: the lifecycle that abandoning it goes back to. */
+  beforeDestroy: lifecycleSchema.optional(),
+  /** Tells any later unfinished change from an unfinished creation, whose hosts may still be empty. */
+  wasProvisioned: z.boolean().optional(),
+});
+export type StoredCluster = z.infer<typeof storedClusterSchema>;
+
+/** What `configure` changes. */
+function configuredOf({ heartbeatMs, electionTimeoutMs, settings = {} }: StoredCluster) {
+  return { heartbeatMs, electionTimeoutMs, settings };
+}
+
+/** A change that was taken back is not pending. */
+export function reconfigured(cluster: StoredCluster, wanted: ReturnType<typeof configuredOf>): StoredCluster {
+  const { lastApplied = configuredOf(cluster) } = cluster;
+  return { ...cluster, ...wanted, lastApplied: isDeepStrictEqual(wanted, lastApplied) ? undefined : lastApplied };
+}
+
+/** The number of the cluster's present generation. */
+export function generationOf({ generation }: Pick<StoredCluster, 'generation'>): number {
+  return generation?.number ?? 1;
+}
+
+/** All chosen data folders, including both folders of an unfinished move. */
+export function dataFoldersOf({ dataFolder, moving }: Pick<StoredMember, 'dataFolder' | 'moving'>): string[] {
+  const folders = [dataFolder, moving?.from ?? null, moving?.to ?? null];
+  return [...new Set(folders.filter((folder) => folder !== null))];
+}
+
+/** Values of a member that the cluster started with. */
+export const asFounder = {
+  joined: null,
+  loggedAddress: null,
+  loggedClientAddress: undefined,
+  isLeaving: false,
+  moving: null,
+} as const;
+
+export function addressOf(member: MemberAddress): MemberAddress {
+  const { memberSlot, nodeId, name, address, peerPort, clientPort, clientAddress } = member;
+  return { memberSlot, nodeId, name, address, peerPort, clientPort, ...(clientAddress && { clientAddress }) };
+}
+
+/** The member as it is in the cluster's log. */
+export function loggedOf(member: StoredMember): MemberAddress {
+  const { loggedAddress, loggedClientAddress = member.clientAddress } = member;
+  const clientAddress = loggedClientAddress ?? undefined;
+  return addressOf({ ...member, address: loggedAddress ?? member.address, clientAddress });
+}
+
+/** True if the log has other addresses of it than its present ones. */
+export function hasMoved({ loggedAddress, loggedClientAddress }: StoredMember): boolean {
+  return loggedAddress !== null || loggedClientAddress !== undefined;
+}
+
+/** The member with other addresses. `isSettled`: its node is known to have the ones on record. */
+export function movedTo(member: StoredMember, wanted: NodeAddresses, isSettled: boolean): StoredMember {
+  const { address, clientAddress, listenPeer, listenClient } = wanted;
+  const logged = loggedOf(member);
+  const [was, is] = [clientAddressOf(member), clientAddressOf(wanted)];
+  const earlier = isSettled && was !== is ? [] : (member.formerAddresses ?? []);
+  const former = [...new Set([was, ...earlier])].filter((one) => one !== is);
+  return {
+    ...member,
+    address,
+    clientAddress,
+    listenPeer,
+    listenClient,
+    loggedAddress: logged.address === address ? null : logged.address,
+    loggedClientAddress: logged.clientAddress === clientAddress ? undefined : (logged.clientAddress ?? null),
+    formerAddresses: former.length === 0 ? undefined : former,
+  };
+}
+
+/** All ports on which the member's node listens. */
+export function portsOf({ peerPort, clientPort }: MemberAddress, { settings }: StoredCluster): number[] {
+  return [peerPort, clientPort, ...(settings?.listenMetrics ? [settings.listenMetrics.port] : [])];
+}
+
+/** Address for clients. */
+export function endpointOf(member: NodeAddresses & { clientPort: number }): string {
+  return `https://${clientEndpointOf(member)}`;
+}
+
+export function sharesPort(one: StoredMember, other: StoredMember): boolean {
+  const ports = new Set([one.peerPort, one.clientPort]);
+  return one.hostId === other.hostId && (ports.has(other.peerPort) || ports.has(other.clientPort));
+}

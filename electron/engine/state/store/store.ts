@@ -1,0 +1,377 @@
+/**
+ * Stores the wanted fleet in one SQLite file of the state folder: hosts, clusters, members, operations, timeline and
+ * faults. Samples and connections are not stored here.
+ *
+ * Each row is a JSON document, which is parsed again when it is read. Other columns are for searching and against
+ * duplicates. SQLite's `user_version` is the version of the schema. An unreadable file is an error. It is never
+ * replaced by an empty one, because then the console would not know where its nodes are.
+ */
+import { statSync } from 'node:fs';
+import type { DatabaseSync, SQLInputValue } from 'node:sqlite';
+import type { z } from 'zod';
+import { type FaultView, faultViewSchema, type Operation, operationSchema } from '../../../contract/model.ts';
+import { type TimelineEvent, timelineEventSchema } from '../../../contract/timeline-event.ts';
+import { FailureError } from '../failures/failure.ts';
+import { corruptFile, openFleetFile } from './fleet-file.ts';
+import {
+  type StoredCluster,
+  type StoredHost,
+  type StoredMember,
+  storedClusterSchema,
+  storedHostSchema,
+  storedMemberSchema,
+} from './records.ts';
+
+export type NewEvent = Omit<TimelineEvent, 'eventId' | 'atUnixMs'> & { atUnixMs?: number };
+
+export interface EventQuery {
+  /** null: of all clusters. */
+  readonly clusterId: string | null;
+  /** Only events before this one. null: start with the newest. */
+  readonly beforeEventId: number | null;
+  readonly limit: number;
+}
+
+/** Throws FailureError `storeCorrupt` or `storeTooNew` if the file cannot be used. */
+export class FleetStore {
+  /**
+   * The file's inode number. It stays the same when the file is moved on its file system or the computer gets another
+   * name. A copy has a different one.
+   */
+  readonly fileId: string;
+  readonly #database: DatabaseSync;
+  readonly #path: string;
+  readonly #clock: () => number;
+  /** Cached rows, by query and id. Clusters and members are read many times a second but rarely change. */
+  readonly #known = new Map<string, Map<string | undefined, readonly unknown[]>>();
+  /** Outlasts writes, so that adding one host does not parse all the others again. null: not read yet. */
+  #hostsById: Map<string, StoredHost> | null = null;
+  /** The operations that were listed last. Each snapshot of the fleet lists the same ones again. */
+  #listed = new Map<string, Operation>();
+  readonly #changeListeners = new Set<() => void>();
+  readonly #eventListeners = new Set<(event: TimelineEvent) => void>();
+
+  constructor(options: { path: string; clock: () => number }) {
+    this.#path = options.path;
+    this.#clock = options.clock;
+    this.#database = openFleetFile(options.path);
+    this.fileId = String(statSync(options.path, { bigint: true }).ino);
+  }
+
+  close(): void {
+    this.#database.close();
+  }
+
+  /**
+   * Calls the listener after each change of hosts, clusters, members or faults. Returns a function that unsubscribes.
+   */
+  onChange(listener: () => void): () => void {
+    this.#changeListeners.add(listener);
+    return () => this.#changeListeners.delete(listener);
+  }
+
+  /** Runs `change` in a transaction. */
+  transaction<T>(change: () => T): T {
+    this.#database.exec('BEGIN IMMEDIATE');
+    try {
+      const result = change();
+      this.#database.exec('COMMIT');
+      return result;
+    } catch (error) {
+      this.#database.exec('ROLLBACK');
+      this.#known.clear();
+      this.#listed.clear();
+      this.#hostsById = null;
+      throw error;
+    }
+  }
+
+  // Hosts
+
+  get #hosts(): Map<string, StoredHost> {
+    this.#hostsById ??= new Map(
+      this.#read(storedHostSchema, 'SELECT doc FROM hosts ORDER BY rowid').map((host) => [host.hostId, host]),
+    );
+    return this.#hostsById;
+  }
+
+  listHosts(): StoredHost[] {
+    return [...this.#hosts.values()];
+  }
+
+  getHost(hostId: string): StoredHost | null {
+    return this.#hosts.get(hostId) ?? null;
+  }
+
+  putHost(host: StoredHost): void {
+    const doc = JSON.stringify(storedHostSchema.parse(host));
+    this.#run(
+      `INSERT INTO hosts (host_id, name, doc) VALUES (?, ?, ?)
+       ON CONFLICT (host_id) DO UPDATE SET name = excluded.name, doc = excluded.doc`,
+      [host.hostId, host.name, doc],
+    );
+    this.#hostsById?.set(host.hostId, this.#parse(storedHostSchema, { doc }));
+    this.#changed();
+  }
+
+  removeHost(hostId: string): void {
+    this.#run('DELETE FROM hosts WHERE host_id = ?', [hostId]);
+    this.#hostsById?.delete(hostId);
+    this.#changed();
+  }
+
+  // Clusters and members
+
+  listClusters(): StoredCluster[] {
+    return this.#recall(storedClusterSchema, 'SELECT doc FROM clusters ORDER BY rowid');
+  }
+
+  getCluster(clusterId: string): StoredCluster | null {
+    return this.#recall(storedClusterSchema, 'SELECT doc FROM clusters WHERE cluster_id = ?', clusterId)[0] ?? null;
+  }
+
+  /** Throws FailureError `notFound`. */
+  cluster(clusterId: string): StoredCluster {
+    const cluster = this.getCluster(clusterId);
+    if (cluster) return cluster;
+    throw new FailureError({
+      kind: 'notFound',
+      message: `There is no cluster ${clusterId}.`,
+      nextStep: 'List the clusters again; it may have been destroyed.',
+    });
+  }
+
+  /** Derives `wasProvisioned`. */
+  putCluster(given: StoredCluster): void {
+    const before = given.lifecycle === 'provisioned' ? null : this.getCluster(given.clusterId);
+    const cluster = { ...given, wasProvisioned: before?.lifecycle === 'provisioned' || before?.wasProvisioned };
+    this.#write(
+      `INSERT INTO clusters (cluster_id, name, doc) VALUES (?, ?, ?)
+       ON CONFLICT (cluster_id) DO UPDATE SET name = excluded.name, doc = excluded.doc`,
+      [cluster.clusterId, cluster.name, JSON.stringify(storedClusterSchema.parse(cluster))],
+    );
+  }
+
+  /** Also removes its members, faults and plan. A later cluster with that name is a different one. */
+  removeCluster(clusterId: string): void {
+    this.#write("DELETE FROM documents WHERE kind = 'plan' AND doc ->> '$.draft.clusterId' = ?", [clusterId]);
+    this.#write("DELETE FROM documents WHERE kind IN ('completeUpTo', 'watchedPorts', 'brokenPaths') AND key = ?", [
+      clusterId,
+    ]);
+    this.#write('DELETE FROM clusters WHERE cluster_id = ?', [clusterId]);
+  }
+
+  /** Sorted by member slot. Does not include members that the cluster has removed. */
+  listMembers(clusterId: string): StoredMember[] {
+    return this.#membersOf(clusterId).filter((member) => !member.isLeaving);
+  }
+
+  /** Members that the cluster has removed, but whose hosts may still have their files. */
+  listLeaving(clusterId: string): StoredMember[] {
+    return this.#membersOf(clusterId).filter((member) => member.isLeaving);
+  }
+
+  /** Its members first, then those that it has removed. */
+  listNodes(clusterId: string): StoredMember[] {
+    return [...this.listMembers(clusterId), ...this.listLeaving(clusterId)];
+  }
+
+  #membersOf(clusterId: string): StoredMember[] {
+    return this.#recall(
+      storedMemberSchema,
+      'SELECT doc FROM members WHERE cluster_id = ? ORDER BY member_slot',
+      clusterId,
+    );
+  }
+
+  listMembersOnHost(hostId: string): StoredMember[] {
+    return this.#recall(storedMemberSchema, 'SELECT doc FROM members WHERE host_id = ? ORDER BY rowid', hostId);
+  }
+
+  getMember(nodeId: string): StoredMember | null {
+    return this.#recall(storedMemberSchema, 'SELECT doc FROM members WHERE node_id = ?', nodeId)[0] ?? null;
+  }
+
+  putMember(member: StoredMember): void {
+    this.#write(
+      `INSERT INTO members (node_id, cluster_id, member_slot, host_id, doc) VALUES (?, ?, ?, ?, ?)
+       ON CONFLICT (node_id) DO UPDATE SET member_slot = excluded.member_slot, host_id = excluded.host_id, doc = excluded.doc`,
+      [
+        member.nodeId,
+        member.clusterId,
+        member.memberSlot,
+        member.hostId,
+        JSON.stringify(storedMemberSchema.parse(member)),
+      ],
+    );
+  }
+
+  removeMember(nodeId: string): void {
+    this.#write('DELETE FROM members WHERE node_id = ?', [nodeId]);
+  }
+
+  // Faults
+
+  /** Newest first. null: faults of all clusters. */
+  listFaults(clusterId: string | null): FaultView[] {
+    const where = 'WHERE ? IS NULL OR cluster_id = ?';
+    return this.#read(faultViewSchema, `SELECT doc FROM faults ${where} ORDER BY rowid DESC`, clusterId, clusterId);
+  }
+
+  putFault(fault: FaultView): void {
+    this.#write(
+      `INSERT INTO faults (fault_id, cluster_id, doc) VALUES (?, ?, ?)
+       ON CONFLICT (fault_id) DO UPDATE SET doc = excluded.doc`,
+      [fault.faultId, fault.clusterId, JSON.stringify(faultViewSchema.parse(fault))],
+    );
+  }
+
+  removeFault(faultId: string): void {
+    this.#write('DELETE FROM faults WHERE fault_id = ?', [faultId]);
+  }
+
+  // Operations
+
+  /** Newest first. */
+  listOperations(limit: number): Operation[] {
+    const rows = this.#database
+      .prepare('SELECT operation_id AS id FROM operations ORDER BY rowid DESC LIMIT ?')
+      .all(limit);
+    const listed = rows.flatMap(({ id }) => this.#listed.get(String(id)) ?? this.getOperation(String(id)) ?? []);
+    this.#listed = new Map(listed.map((one) => [one.operationId, one]));
+    return listed;
+  }
+
+  listRunningOperations(): Operation[] {
+    return this.#read(operationSchema, `SELECT doc FROM operations WHERE state IN ('pending', 'running')`);
+  }
+
+  getOperation(operationId: string): Operation | null {
+    return this.#read(operationSchema, 'SELECT doc FROM operations WHERE operation_id = ?', operationId)[0] ?? null;
+  }
+
+  putOperation(operation: Operation): void {
+    this.#listed.delete(operation.operationId);
+    this.#run(
+      `INSERT INTO operations (operation_id, state, doc) VALUES (?, ?, ?)
+       ON CONFLICT (operation_id) DO UPDATE SET state = excluded.state, doc = excluded.doc`,
+      [operation.operationId, operation.state, JSON.stringify(operation)],
+    );
+  }
+
+  // Documents: shown plans, the audit, incidents, and known files on hosts
+
+  getDocument<T>(kind: string, key: string, schema: z.ZodType<T>): T | null {
+    return this.#read(schema, 'SELECT doc FROM documents WHERE kind = ? AND key = ?', kind, key)[0] ?? null;
+  }
+
+  /** Sorted by the last write, newest first. */
+  listDocuments<T>(kind: string, schema: z.ZodType<T>, limit: number): T[] {
+    return this.findDocuments({ kind, schema, limit }, () => true);
+  }
+
+  /** Like `listDocuments`, but only documents for which `wanted` is true. Stops after `limit` of them. */
+  findDocuments<T>(
+    { kind, schema, limit }: { kind: string; schema: z.ZodType<T>; limit: number },
+    wanted: (document: T) => boolean,
+  ): T[] {
+    const found: T[] = [];
+    const rows = this.#database.prepare('SELECT doc FROM documents WHERE kind = ? ORDER BY rowid DESC').iterate(kind);
+    for (const row of rows) {
+      const document = this.#parse(schema, row);
+      if (wanted(document)) found.push(document);
+      if (found.length >= limit) break;
+    }
+    return found;
+  }
+
+  putDocument(kind: string, key: string, document: unknown): void {
+    this.#run('INSERT OR REPLACE INTO documents (kind, key, doc) VALUES (?, ?, ?)', [
+      kind,
+      key,
+      JSON.stringify(document),
+    ]);
+  }
+
+  removeDocument(kind: string, key: string): void {
+    this.#run('DELETE FROM documents WHERE kind = ? AND key = ?', [kind, key]);
+  }
+
+  // Timeline
+
+  /** Newest first. */
+  listEvents(query: EventQuery): TimelineEvent[] {
+    return this.#read(
+      timelineEventSchema,
+      `SELECT json_set(doc, '$.eventId', event_id) AS doc FROM events
+       WHERE (?1 IS NULL OR cluster_id = ?1) AND (?2 IS NULL OR event_id < ?2) ORDER BY event_id DESC LIMIT ?3`,
+      query.clusterId,
+      query.beforeEventId,
+      query.limit,
+    );
+  }
+
+  /** The first events of a cluster and of its hosts in a period, oldest first. */
+  listEventsIn(period: { clusterId: string; fromUnixMs: number; toUnixMs: number }, limit: number): TimelineEvent[] {
+    const sql = `SELECT json_set(doc, '$.eventId', event_id) AS doc, doc ->> '$.atUnixMs' AS at FROM events
+      WHERE at BETWEEN ?2 AND ?3 AND (cluster_id = ?1
+        OR cluster_id IS NULL AND doc ->> '$.hostId' IN (SELECT host_id FROM members WHERE cluster_id = ?1))
+      ORDER BY at, event_id LIMIT ?4`;
+    return this.#read(timelineEventSchema, sql, period.clusterId, period.fromUnixMs, period.toUnixMs, limit);
+  }
+
+  /** `atUnixMs` defaults to now. */
+  appendEvent(event: NewEvent): TimelineEvent {
+    const dated = { ...event, atUnixMs: event.atUnixMs ?? this.#clock() };
+    const added = this.#run('INSERT INTO events (cluster_id, doc) VALUES (?, ?)', [
+      dated.clusterId,
+      JSON.stringify(dated),
+    ]);
+    const kept = timelineEventSchema.parse({ ...dated, eventId: Number(added.lastInsertRowid) });
+    for (const listener of this.#eventListeners) listener(kept);
+    return kept;
+  }
+
+  /** Calls the listener with each new event. Returns a function that unsubscribes. */
+  onEvent(listener: (event: TimelineEvent) => void): () => void {
+    this.#eventListeners.add(listener);
+    return () => this.#eventListeners.delete(listener);
+  }
+
+  /** Like `#read`, but from the cache if nothing was written since. */
+  #recall<T>(schema: z.ZodType<T>, sql: string, ...values: [] | [id: string]): T[] {
+    const answers = this.#known.get(sql) ?? new Map<string | undefined, readonly unknown[]>();
+    const known = (answers.get(values[0]) as readonly T[] | undefined) ?? this.#read(schema, sql, ...values);
+    this.#known.set(sql, answers.set(values[0], known));
+    return [...known];
+  }
+
+  #read<T>(schema: z.ZodType<T>, sql: string, ...values: SQLInputValue[]): T[] {
+    return this.#database
+      .prepare(sql)
+      .all(...values)
+      .map((row) => this.#parse(schema, row));
+  }
+
+  #parse<T>(schema: z.ZodType<T>, row: Record<string, unknown>): T {
+    try {
+      return schema.parse(JSON.parse(String(row['doc'])));
+    } catch (error) {
+      throw corruptFile(this.#path, 'holds a record that this version does not understand', error);
+    }
+  }
+
+  #write(sql: string, values: SQLInputValue[]): void {
+    this.#run(sql, values);
+    this.#changed();
+  }
+
+  #changed(): void {
+    this.#known.clear();
+    for (const listener of this.#changeListeners) listener();
+  }
+
+  #run(sql: string, values: SQLInputValue[]) {
+    return this.#database.prepare(sql).run(...values);
+  }
+}
