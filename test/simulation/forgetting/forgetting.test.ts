@@ -7,7 +7,7 @@ const SEEDS = 15;
 /** These bugs show only in a race. `npm run sim -- --forgetting --controls` says where, if a change moves them. */
 const FIRST_SEEDS: Partial<Record<string, number>> = {
   'does not confirm under a new leader': 31,
-  'does not compare when idle': 35,
+  'does not compare when idle': 84,
 };
 /** A node has accepted what another's decided log contradicts; one against one. */
 const RARE_SEEDS = [101, 32];

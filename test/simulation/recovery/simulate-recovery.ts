@@ -18,6 +18,8 @@ import { GenerationNode, type NodeWorld } from './node.ts';
 const clusterId = 'c-00000000';
 /** As in the product: a node tries to connect to each peer at least this often. */
 const HELLO_MS = 1000;
+/** A write takes less than this, and an election more. */
+const WRITE_MS = 80;
 const BEFORE_MS = 3000;
 const AFTER_MS = 6000;
 const SERVES_WITHIN_MS = 5000;
@@ -34,7 +36,7 @@ type Seen = 'complete' | 'acceptedKept' | 'servedBeside' | 'stoodDown' | 'stoppe
 export function simulateRecovery(seed: number, control = CORRECT_RECOVERY): RecoveryOutcome {
   const simulation = new RecoverySimulation(seed, control);
   try {
-    simulation.run();
+    simulation.run({ overrulesLeader: seed % 2 === 1 });
     return { seed, violation: null, seen: simulation.seen };
   } catch (error) {
     const invariant = error instanceof Violation ? error.invariant : 'assertion of the core';
@@ -67,11 +69,12 @@ class RecoverySimulation implements NodeWorld {
     for (const member of members) this.#add(member, this.#first).isEarlierRelease = this.#random.chance(0.3);
   }
 
-  run(): void {
+  run({ overrulesLeader }: { overrulesLeader: boolean }): void {
     const random = this.#random;
     this.#every(10, () => random.pick(this.#all).write(++this.#writes));
     this.#every(HELLO_MS / 2, () => this.#greet());
     this.#withFaults(random.between(BEFORE_MS / 2, BEFORE_MS), () => this.#upset(this.#all));
+    if (overrulesLeader) this.#overruleLeader();
     const survivors = random.shuffled(this.#all).slice(random.integer(1, this.#all.length - 1));
     this.#former = this.#all.filter((node) => !survivors.includes(node));
     for (const node of this.#all) this.#sides.set(node.member, survivors.includes(node) ? 0 : 1);
@@ -95,6 +98,24 @@ class RecoverySimulation implements NodeWorld {
     this.#nodes.set(member, node);
     node.start();
     return node;
+  }
+
+  /** Cuts nodes off in turn until one was the leader. Ends when another ballot has just chosen a value for its open slot. */
+  #overruleLeader(): void {
+    const untilWrite = () => {
+      const [before, startMs] = [this.#first.acknowledged.length, this.time.nowMs];
+      this.time.runUntil(startMs + SERVES_WITHIN_MS, () => this.#first.acknowledged.length > before);
+      return this.time.nowMs - startMs;
+    };
+    for (const node of this.#all) node.start();
+    for (const node of this.#all) {
+      this.#sides.clear();
+      this.#wait(HELLO_MS);
+      this.#sides.set(node.member, 1);
+      node.write(++this.#writes);
+      this.#wait(WRITE_MS);
+      if (untilWrite() > WRITE_MS) return;
+    }
   }
 
   #recover(survivors: readonly GenerationNode[]): SimulatedGeneration {
