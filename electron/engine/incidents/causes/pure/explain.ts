@@ -2,7 +2,7 @@
 import { listed } from '../../../../../cluster-node/contract/wording.ts';
 import type { Explanation, Facts, Finding } from '../../../../contract/causes.ts';
 import type { Period } from '../../../../contract/period.ts';
-import { asNextStep, remediesOf } from '../../../state/failures/pure/advice.ts';
+import { advice, asNextStep, joined, remediesOf } from '../../../state/failures/pure/advice.ts';
 import type { Named } from './cause.ts';
 import { isConsequence, provesBite } from './consequences.ts';
 import { type Effect, effectInWords, effectOf } from './effect.ts';
@@ -108,9 +108,9 @@ function withFaults(all: readonly Named[], matter: Period, couldExplain: (one: N
   };
 }
 
-/** Nothing on the host needs repair for what a fault did. */
+const NO_REPAIR = advice('An injected fault did this. The next step applies only if it happens again without one.');
 const creditedTo = (fault: Named | undefined, one: Named & Told): Named & Told =>
-  fault ? { ...one, remark: 'an injected fault did this', advice: fault.advice } : one;
+  fault ? { ...one, remark: 'an injected fault did this', advice: joined([NO_REPAIR, one.advice]) } : one;
 
 const beginsWith = (cause: Period, effect: Period) => Math.abs(effect.fromUnixMs - cause.fromUnixMs) < LATE_MS;
 

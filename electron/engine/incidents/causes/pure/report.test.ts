@@ -126,12 +126,14 @@ it('takes the pauses of one order as one fault', () => {
   expect([reportIn(explain(facts)).title, named('others')]).toEqual(['Writes stopped: injected pause', []]);
 });
 
-it('advises no repair for what an earlier fault did', () => {
+it('says first that an earlier fault, and not the host, made a disk slow', () => {
   facts.fromUnixMs = at(0);
   inject({ kind: 'slowDisk', fromUnixMs: at(3), toUnixMs: at(9) });
   for (const sample of node(1).samples.slice(3, 9)) Object.assign(sample, { fsyncP50Ms: 300, longestSyncMs: 320 });
   end(2, 'killed');
-  expect(explain(facts).causes.find(({ cause }) => cause === 'slowDisk')?.nextStep).toMatch(/^The fault has ended/);
+  expect(explain(facts).causes.find(({ cause }) => cause === 'slowDisk')?.nextStep).toMatch(
+    /^An injected fault did this/,
+  );
 });
 
 it('does not know how many requests failed while all nodes were dead', () => {
