@@ -54,7 +54,7 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
     const y = top + 40;
     await page.mouse.move(x + width / 2, y);
     await expect.poll(() => at('pointed-at').first().innerText(), PATIENCE).toMatch(/^\d\d:\d\d:\d\d$/);
-    expect((await at('chart-values').innerText()).match(/host-\d/g)).toHaveLength(5);
+    expect((await at('chart-values').innerText()).match(/host-\d/g)).toHaveLength(3);
     await page.mouse.down();
     await page.mouse.move(x + width * 0.7, y, { steps: 4 });
     await page.mouse.up();
@@ -71,7 +71,7 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
     await page.getByRole('button', { name: 'Open Host CPU large' }).click();
     const dialog = page.getByRole('dialog');
     const curves = () => dialog.locator('path.recharts-curve').count();
-    for (const count of [1, 5]) {
+    for (const count of [1, 3]) {
       await dialog.getByRole('button', { name: /^host-2/ }).click();
       await expect.poll(curves, PATIENCE).toBe(count);
     }

@@ -194,7 +194,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     expect(await here.dialog.getByRole('textbox').inputValue()).toBe('6h');
     await here.closeDialog();
     await here.at('backup-take').click();
-    await here.shown(here.dialog, /on the engine's computer/);
+    await here.shown(here.dialog, /on the computer where Synod runs/);
     await here.dialog.getByRole('button', { name: 'one folder up' }).waitFor();
     const file = `synod-e2e-${process.pid}.backup`;
     await walkTo(here, consoles.dist);

@@ -76,7 +76,7 @@ export function Lanes({ happenings }: { happenings: Happenings }) {
           <Spans spans={spans} axis={axis} />
         </Lane>
       )}
-      <Lane name="Entries" about="Entries of the list of events">
+      <Lane name="Entries" about="Listed entries">
         <div aria-hidden className="relative h-5">
           {chronicleOf(happenings, axis).map(({ key, atUnixMs, level }) => (
             <span
