@@ -124,7 +124,7 @@ function useRecordings({ series, clusterId, hostId }: ChartPanelProps, choice: P
   const recording = useMemo(() => {
     if (bundle !== null) return recordingIn(bundle, wanted, choice.kind === 'fixed' ? choice : bundle);
     const first = hostId === undefined ? `${clusterId}/leader` : `${hostId}/cpuRatio`;
-    return read && choice.kind === 'latest' ? sinceBirth(read, createdAt, first) : read;
+    return read && (choice.kind === 'latest' || read.isOutdated) ? sinceBirth(read, createdAt, first) : read;
   }, [bundle, wanted, choice, read, createdAt, clusterId, hostId]);
   return { recording, earlier: useEarlier(wanted, choice, earlierByMs) };
 }

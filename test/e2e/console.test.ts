@@ -186,7 +186,7 @@ describe.skipIf(!runs)('the console', () => {
       return Date.parse(shown.get('to') ?? '') - Date.parse(shown.get('from') ?? '');
     };
     const take = async (what: string) => {
-      await page.getByRole('button', { name: 'Export Writes' }).click();
+      await page.getByRole('button', { name: 'Export Requests' }).click();
       await page.getByRole('menuitem', { name: what }).click();
     };
     const saved = async (what: string) => {
@@ -198,13 +198,15 @@ describe.skipIf(!runs)('the console', () => {
     await shown(at('charts-behind'), / ago/);
     // The axis of this young cluster begins at its birth. Two pages are a fifth of it.
     expect(shownMs()).toBeLessThanOrEqual(300_000);
+    const edge = async (name: string) =>
+      Number(await page.getByLabel('Time selected in all charts').getAttribute(name));
+    const axisMs = async () => (await edge('max')) - (await edge('min'));
+    await expect.poll(axisMs).toBe(shownMs());
     const closerMs = Math.max(10_000, Math.round(shownMs() / 5000) * 1000);
     await page.getByLabel('Time selected in all charts').focus();
     for (const key of ['Shift+PageUp', 'Shift+PageUp', 'Enter']) await page.keyboard.press(key);
     await expect.poll(shownMs).toBe(closerMs);
-    const edge = async (name: string) =>
-      Number(await page.getByLabel('Time selected in all charts').getAttribute(name));
-    await expect.poll(async () => (await edge('max')) - (await edge('min'))).toBe(shownMs());
+    await expect.poll(axisMs).toBe(closerMs);
     await page.keyboard.press('Escape');
 
     await take('Show as a table…');
@@ -214,7 +216,7 @@ describe.skipIf(!runs)('the console', () => {
     await page.keyboard.press('Escape');
     await expect.poll(() => page.getByRole('dialog').count()).toBe(0);
     const figures = await saved('Save as CSV');
-    expect(figures.name).toMatch(/^demo-writes-.*Z\.csv$/);
+    expect(figures.name).toMatch(/^demo-requests-.*Z\.csv$/);
     const [head, ...lines] = figures.content.toString().trimEnd().split('\r\n');
     expect(head).toMatch(/^time \(UTC\),.*\(per second\)/);
     expect(lines).toHaveLength(count);

@@ -168,7 +168,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     await screen.shown(page.getByLabel('List of events'), new RegExp(NOTE));
     await screen.button('Hour before').click();
     await screen.shown(screen.at('charts'), /was unknown/);
-    await screen.button('host-2').click();
+    await screen.button(/^host-2$/).click();
     for (const name of ['Go to host-2', 'Explain this period', `Go to ${cluster.name}`]) await link(name).click();
     for (const name of ['Paxos log', 'Logs']) await openTab(page, name);
     await screen.at('journal-follow').waitFor(PATIENCE);
