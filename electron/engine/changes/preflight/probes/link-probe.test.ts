@@ -88,6 +88,12 @@ describe.skipIf(process.platform !== 'linux')('calls between hosts', () => {
     });
   }
 
+  it('reports each of many targets, also where Python writes unbuffered', async () => {
+    const ports = Array.from({ length: 200 }).fill(await freePort()) as number[];
+    const env = { ...only('python3'), PYTHONUNBUFFERED: '1' };
+    expect(await call(env, 'abc', ports)).toHaveLength(200);
+  });
+
   it('the listener ends with its input', async () => {
     const port = await freePort();
     await listen(only('perl'), 'abc', [port]);

@@ -35,9 +35,10 @@ while True:
         c.close()
 `;
 
+/** Only the main thread prints: the lines of several threads would run into each other. */
 const pythonCaller = `
 import errno, socket, sys, threading, time
-word = sys.argv[1].encode()
+word = sys.argv[1].encode(); lines = []
 def call(target):
     addr, port = target.rsplit(":", 1)
     times = []; state = "open"
@@ -59,10 +60,11 @@ def call(target):
             state = "refused" if e.errno == errno.ECONNREFUSED else "reset" if e.errno == errno.ECONNRESET else "unreachable"; break
         finally:
             if s: s.close()
-    print("call %s %s %s" % (target, state, ",".join(times)))
+    lines.append("call %s %s %s" % (target, state, ",".join(times)))
 threads = [threading.Thread(target=call, args=(t,)) for t in sys.argv[2:]]
 for t in threads: t.start()
 for t in threads: t.join()
+for line in lines: print(line)
 `;
 
 const perlListener = `
