@@ -2,16 +2,22 @@ import type { Failure } from '../../electron/contract/model.ts';
 import type { StepsOrder } from '../../electron/contract/planned-steps.ts';
 import { calls } from '../state/calls.ts';
 import { failureOf } from '../state/failure.ts';
+import { Sentences } from '../ui/sentences.tsx';
 import type { Previewing } from './change-dialog.tsx';
 import { InOrder } from './in-order.tsx';
 
 /** For a change that has only its steps to show. A half typed order shows none, and running it says what is wrong. */
-export const stepsPreview: Previewing<StepsOrder, { runs: string[]; failure?: Failure }> = {
+export const stepsPreview: Previewing<
+  StepsOrder,
+  { runs: string[]; refusals?: string[] | undefined; failure?: Failure }
+> = {
   ask: (order, options) =>
     calls.plans.steps.call(order, options).catch((error: unknown) => ({ runs: [], failure: failureOf(error) })),
   follows: 'typing',
-  render: ({ runs, failure }) =>
-    failure === undefined || failure.kind === 'badInput' ? (
+  render: ({ runs, refusals = [], failure }) =>
+    refusals.length > 0 ? (
+      <Sentences tone="refusal" items={refusals} />
+    ) : failure === undefined || failure.kind === 'badInput' ? (
       <InOrder runs={runs} />
     ) : (
       <p className="text-dim">The steps are unknown: {failure.message}</p>

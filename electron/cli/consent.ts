@@ -123,10 +123,11 @@ export async function notePlannedSteps(given: Consent, client: EngineClient, ord
 
 /** Throws CommandFailure if there are any. */
 export function checkRefusals(
-  { refusals, remedies }: Pick<Preview, 'refusals' | 'remedies'>,
+  { refusals, remedies, failure }: Pick<Preview, 'refusals' | 'remedies' | 'failure'>,
   facts?: Partial<Failure>,
 ): void {
   if (refusals.length === 0) return;
+  if (failure) throw new CommandFailure(failure);
   const nextStep = 'Nothing was changed. Fix the problem, then run the command again.';
   throw new CommandFailure({ kind: 'refused', message: refusals.join(' '), nextStep, remedies, ...facts });
 }

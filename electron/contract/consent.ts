@@ -17,6 +17,41 @@ export const consentSchema = z.object({
 });
 export type Consent = z.infer<typeof consentSchema>;
 
+const count = z.number().int().min(0);
+
+/** The facts of a preview that the operator accepts. The restore stops if they no longer hold. */
+export const restoreConsentSchema = z.object({
+  /** The generation whose data is replaced. */
+  generation: count.min(1),
+  /** The digest of the backup's snapshot, or the number of the generation to go back to. */
+  source: z.string(),
+  nodeIds: z.array(nodeIdSchema),
+  /** Names of the hosts that do not answer, and whose nodes keep the old data for now. */
+  away: z.array(z.string()),
+  /** It only finishes an interrupted restore, and keeps what was written since. */
+  continues: z.boolean(),
+});
+export type RestoreConsent = z.infer<typeof restoreConsentSchema>;
+
+/** The facts of a preview that the operator accepts. The recovery stops if they no longer hold. */
+export const recoveryConsentSchema = z.object({
+  /** The generation of the data, and the last slot that is kept of it. */
+  generation: z.number().int(),
+  keptUpTo: count,
+  lostSlots: count,
+  isComplete: z.boolean(),
+  /** The nodes whose hosts do not answer. */
+  away: z.array(nodeIdSchema),
+  /** The member slots whose disks are not used, because logs differ. Missing: none. */
+  unused: z.array(count).optional(),
+  /** It only finishes an interrupted recovery. */
+  continues: z.boolean(),
+});
+export type RecoveryConsent = z.infer<typeof recoveryConsentSchema>;
+
+/** Restores and recoveries stop all nodes, so their consent is about data. */
+export type AnyConsent = Consent | RestoreConsent | RecoveryConsent;
+
 /** For a restart of the nodes one by one, which stops writes only where the quorum needs every voter. */
 export function consentToRestarts(cluster: ClusterView): Consent | undefined {
   const { clusterId, generationNumber: generation, nodes, quorum } = cluster;

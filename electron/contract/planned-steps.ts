@@ -23,6 +23,8 @@ const orderSchema = z.discriminatedUnion('kind', [
 export type StepsOrder = z.input<typeof orderSchema>;
 
 export const planCalls = {
-  /** Changes nothing. Only the change's own call judges whether it may run. */
-  steps: call.input(orderSchema).output(previewSchema.pick({ runs: true })),
+  /** Changes nothing. Only the change's own call judges conflicts with other work. */
+  steps: call
+    .input(orderSchema)
+    .output(previewSchema.pick({ runs: true }).extend({ refusals: z.array(z.string()).optional() })),
 };

@@ -1,5 +1,6 @@
 /** What all previews share. Each adds the facts of its own change. */
 import * as z from 'zod';
+import { failureSchema } from './model.ts';
 import { remediesSchema } from './remedies.ts';
 
 export const objectionsSchema = z.object({
@@ -7,6 +8,8 @@ export const objectionsSchema = z.object({
   refusals: z.array(z.string()),
   warnings: z.array(z.string()),
   remedies: remediesSchema,
+  /** How the call would fail, if not as `refused`. */
+  failure: failureSchema.optional(),
 });
 
 /** A preview that was released with another form of title or steps extends only `objectionsSchema`. */

@@ -1,6 +1,7 @@
 /** Recovering from a lost majority: the nodes that are left begin a new generation with what the disks still hold. */
 import * as z from 'zod';
 import { call } from './call.ts';
+import { recoveryConsentSchema } from './consent.ts';
 import { clusterIdSchema, nameSchema, nodeIdSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
 import { previewSchema } from './preview.ts';
@@ -41,22 +42,6 @@ const lossAccountSchema = z.object({
   entries: z.array(z.object({ label: z.string(), text: z.string(), details: z.array(z.string()) })),
 });
 export type LossAccount = z.infer<typeof lossAccountSchema>;
-
-/** The facts of a preview that the operator accepts. The recovery stops if they no longer hold. */
-const recoveryConsentSchema = z.object({
-  /** The generation of the data, and the last slot that is kept of it. */
-  generation: z.number().int(),
-  keptUpTo: count,
-  lostSlots: count,
-  isComplete: z.boolean(),
-  /** The nodes whose hosts do not answer. */
-  away: z.array(nodeIdSchema),
-  /** The member slots whose disks are not used, because logs differ. Missing: none. */
-  unused: z.array(count).optional(),
-  /** It only finishes an interrupted recovery. */
-  continues: z.boolean(),
-});
-export type RecoveryConsent = z.infer<typeof recoveryConsentSchema>;
 
 const recoveryPreviewSchema = previewSchema.extend({
   nodes: z.array(recoveredNodeSchema),

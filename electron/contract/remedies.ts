@@ -83,6 +83,8 @@ export const remedySchema = z.object({
   runbook: runbookSchema.optional(),
   /** The restore or recovery that is to be continued. */
   command: reseedCommandSchema.optional(),
+  /** The action that is to be continued, for `actionSchema`. */
+  action: z.unknown().optional(),
 });
 export type Remedy = z.infer<typeof remedySchema>;
 

@@ -2,7 +2,8 @@
 import * as z from 'zod';
 import { backupContentSchema, localPathSchema, revisionBumpSchema, USUAL_REVISION_BUMP } from './backup.ts';
 import { call } from './call.ts';
-import { clusterIdSchema, nodeIdSchema } from './model.ts';
+import { restoreConsentSchema } from './consent.ts';
+import { clusterIdSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
 import { previewSchema } from './preview.ts';
 
@@ -28,20 +29,6 @@ const count = z.number().int().min(0);
 /** Numbers of keys, by what the restore does to them. */
 const keyChangesSchema = z.object({ added: count, changed: count, removed: count, unchanged: count });
 export type KeyChanges = z.infer<typeof keyChangesSchema>;
-
-/** The facts of a preview that the operator accepts. The restore stops if they no longer hold. */
-const restoreConsentSchema = z.object({
-  /** The generation whose data is replaced. */
-  generation: generationSchema,
-  /** The digest of the backup's snapshot, or the number of the generation to go back to. */
-  source: z.string(),
-  nodeIds: z.array(nodeIdSchema),
-  /** Names of the hosts that do not answer, and whose nodes keep the old data for now. */
-  away: z.array(z.string()),
-  /** It only finishes an interrupted restore, and keeps what was written since. */
-  continues: z.boolean(),
-});
-export type RestoreConsent = z.infer<typeof restoreConsentSchema>;
 
 const restorePreviewSchema = previewSchema.extend({
   /** What is restored and what that changes, as sentences. */

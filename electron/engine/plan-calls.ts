@@ -9,20 +9,15 @@ import { endMaintenance, enterMaintenance } from './changes/maintenance/maintena
 import { rebootParts } from './changes/maintenance/maintenance-calls.ts';
 import { reboot } from './changes/maintenance/reboot.ts';
 import { setAsideDeletion } from './changes/restore/delete-set-aside.ts';
-import { runsOf } from './changes/runner/admission.ts';
+import { previewOfPlan } from './changes/runner/admission.ts';
+import type { Change } from './changes/runner/change.ts';
 
 const os = implement(planCalls);
 
 export function planHandlers(shared: ProvisioningParts) {
   const parts = { ...rebootParts(shared), ...shared };
-  async function stepsOf<Order, Facts>(
-    change: {
-      observe: (from: typeof parts, order: Order) => Facts | Promise<Facts>;
-      plan: (order: Order, facts: Facts) => Parameters<typeof runsOf>[0];
-    },
-    order: Order,
-  ) {
-    return { runs: runsOf(change.plan(order, await change.observe(parts, order))) };
+  async function stepsOf<Order, Facts, Cluster>(change: Change<Order, Facts, typeof parts, Cluster>, order: Order) {
+    return previewOfPlan(change.plan(order, await change.observe(parts, order)));
   }
   return os.router({
     steps: os.steps.handler(({ input }) => {

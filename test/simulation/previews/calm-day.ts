@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Scheduler } from '../../../cluster-node/simulator/scheduler.ts';
 import type { MembersChange } from '../../../electron/contract/members.ts';
+import type { Step, AnyWork } from '../../../electron/engine/changes/runner/change.ts';
 import { runSteps } from '../../../electron/engine/changes/runner/run-steps.ts';
 import { type Calls, SimulatedConsole } from '../fleet/console.ts';
 import { installStandIns } from '../fleet/stand-ins.ts';
@@ -35,18 +36,18 @@ export async function calmDay(folder: string): Promise<Compared[]> {
   await installStandIns();
   const ran: string[] = [];
   const silent: string[] = [];
-  swap<typeof runSteps>(
-    runSteps,
-    (real) => (work, plan, runStep) =>
-      real(work, plan, (step) => {
-        const lines = NESTING.has(step.title) ? [] : [step.says ?? []].flat();
-        ran.push(...lines.map((line) => (plan.change === 'followHost' ? `${CLUSTER}: ${line}` : line)));
-        ran.push(...(step.saysOnHosts ?? []).map(({ what }) => what));
-        const isRisky = 'risk' in step && (step.risk === 'stopsVoter' || step.risk === 'touchesData');
-        if (isRisky && step.says === undefined && step.saysOnHosts === undefined) silent.push(step.title);
-        return runStep(step);
-      }),
-  );
+  swap(runSteps, (real) => (work, { name, plan }, onDone) => {
+    const run = (step: Step<AnyWork>) => {
+      const lines = NESTING.has(step.title) ? [] : [step.says ?? []].flat();
+      ran.push(...lines.map((line) => (name === 'followHost' ? `${CLUSTER}: ${line}` : line)));
+      ran.push(...(step.saysOnHosts ?? []).map(({ what }) => what));
+      const isRisky = step.risk === 'stopsVoter' || step.risk === 'touchesData';
+      if (isRisky && step.says === undefined && step.saysOnHosts === undefined) silent.push(step.title);
+      return step.run(work);
+    };
+    const steps = plan.steps.map((step) => ({ ...step, run: () => run(step) }));
+    return real(work, { name, plan: { ...plan, steps } }, onDone);
+  });
   const scheduler = new Scheduler(1);
   const time = new VirtualTime(scheduler);
   const world = new World({ scheduler, story: new Story(scheduler), folder });

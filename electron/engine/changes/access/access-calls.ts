@@ -1,6 +1,5 @@
 import { implement } from '@orpc/server';
 import { accessCalls } from '../../../contract/access.ts';
-import type { Operation } from '../../../contract/model.ts';
 import { clientParts, clientTraffic } from '../../monitoring/clients/client-lists.ts';
 import type { LiveContext } from '../../monitoring/live/context.ts';
 import type { DataParts } from '../kv/nodes-to-ask.ts';
@@ -9,9 +8,6 @@ import { type AccessParts, changeAccess, getAccess, previewAccess } from './acce
 import { listCertificates } from './certificate-list.ts';
 
 const os = implement(accessCalls);
-
-/** Users and roles are part of the data. */
-const REPLACE_DATA = new Set<Operation['kind']>(['clusterRestore', 'clusterRecover', 'clusterDestroy']);
 
 export function accessHandlers(parts: LiveContext & DataParts) {
   const { store, keysOf, observations, clock } = parts;
@@ -30,7 +26,7 @@ export function accessHandlers(parts: LiveContext & DataParts) {
     preview: os.preview.handler(({ input }) => previewAccess(access, input)),
     change: os.change.handler(({ input }) => {
       const cluster = store.cluster(input.clusterId);
-      refuseConflict(parts.operations, { cluster, conflictsWith: ({ kind }) => REPLACE_DATA.has(kind) });
+      refuseConflict(parts.operations, { cluster, touches: { needs: ['data'] } });
       return changeAccess(access, input);
     }),
     certificates: os.certificates.handler(({ input }) => {

@@ -45,7 +45,7 @@ export const abandon: ActionKind<ActionOf<'abandon'>> = {
     const takesBack = hasOrder(status) && whyOrderStays(status).length === 0;
     return takesBack ? port.previewAbandonment(clusterId).map((what) => ({ host, what })) : [];
   },
-  clashesWith: () => true,
+  touches: () => 'all',
   endsOrders: true,
   async run(port, run, { clusterId }) {
     const status = port.nodes.status(clusterId);

@@ -11,7 +11,8 @@ import type { FaultNature } from '../../monitoring/faults/pure/fault-state.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
-import type { Outcome, RunnerContext, Step } from '../runner/change.ts';
+import type { Outcome, Step } from '../runner/change.ts';
+import type { Touches } from '../runner/conflicts.ts';
 import type { Draft } from './draft.ts';
 import type { FaultPort } from './fault-port.ts';
 
@@ -60,8 +61,8 @@ interface Description<A extends Action> {
   consequence(status: ClusterStatus, action: A): Draft;
   /** If another change does the work: what the steps of its plan say. */
   runs?(port: OtherChanges, status: ClusterStatus): Consequence['runs'] | Promise<Consequence['runs']>;
-  /** Whether the action conflicts with an operation that is running on the same cluster. */
-  clashesWith?(action: A, running: Operation): boolean;
+  /** What it touches besides the nodes that its steps stop. Several steps touch the whole cluster. */
+  touches?(action: A, status: ClusterStatus): Pick<Touches, 'changes' | 'needs'> | 'all';
   /** The action may run even while another operation or another console is changing the cluster. */
   readonly waitsForNobody?: true;
   /** It is a way out of an unfinished restore, recovery or destruction, beside which other actions are refused. */
@@ -74,7 +75,7 @@ interface InSteps<A extends Action> {
   steps(status: ClusterStatus, action: A): readonly ActionStep[];
 }
 
-export interface ActionStep extends Pick<Step<RunnerContext>, 'title' | 'stops'> {
+export interface ActionStep extends Pick<Step<never>, 'title' | 'stops'> {
   /** Its lines in the preview. */
   readonly says: Consequence['runs'];
   readonly run: (port: ActionPort, run: OperationRun) => Promise<Outcome>;

@@ -8,8 +8,11 @@ import type { Action } from '../../../contract/actions.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { between } from '../../../contract/partitions.ts';
 import { NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
-import { Operations } from '../../state/operations/operations.ts';
+import { Operations, type OperationSpec } from '../../state/operations/operations.ts';
 import { FleetStore } from '../../state/store/store.ts';
+import { restart } from '../install/cluster/restart.ts';
+import { nodePart } from '../runner/conflicts.ts';
+import { storedExample } from '../runner/fleet-under-test.ts';
 import { type ActionContext, previewAction } from './actions.ts';
 
 const clusterId = 'c-00000001';
@@ -55,10 +58,7 @@ describe('while an operation is under way', () => {
     const previews = await Promise.all(actions.map((action) => previewAction(parts, action)));
     return previews.map(({ refusals }) => refusals.some((reason) => reason.includes('is still running')));
   };
-  const begin = (
-    kind: Operation['kind'],
-    about: { clusterId?: string; nodeId?: string; reserves?: string[] } = { clusterId },
-  ) =>
+  const begin = (kind: Operation['kind'], about: Partial<OperationSpec> = { clusterId }) =>
     operations.begin({ kind, title: 'Something', ...about }, async (run) => {
       await new Promise((_, reject) => run.signal.addEventListener('abort', () => reject(run.signal.reason)));
       return '';
@@ -75,7 +75,7 @@ describe('while an operation is under way', () => {
 
   it('a reboot would undo the stop of a node on its host, and lets other actions go on', async () => {
     const hosts = observedExample({ voters: 3 }).members.filter((member) => member.nodeId === nodeId);
-    begin('hostReboot', { reserves: hosts.map(({ hostId }) => hostId) });
+    begin('hostReboot', { changes: ['nodes'], reserves: hosts.map(({ hostId }) => hostId) });
     const stop = { kind: 'nodeStop', clusterId, nodeId } as const;
     expect(await refused(stop, { ...stop, kind: 'nodeStart' }, { ...stop, nodeId: nodeIdOf(3) })).toEqual([
       true,
@@ -93,26 +93,24 @@ describe('while an operation is under way', () => {
   });
 
   it('work on one node is in the way of work on that node, and a kill of none', async () => {
-    begin('nodeRestart', { clusterId, nodeId });
+    begin('nodeRestart', { clusterId, changes: [nodePart(nodeId)] });
     expect(await refused(...others.slice(0, 5))).toEqual([true, true, false, false, false]);
     expect(await refused({ kind: 'nodeStop', clusterId, nodeId: nodeIdOf(3) })).toEqual([false]);
     expect(await refused({ kind: 'nodesStart', clusterId, nodeIds: [nodeId, nodeIdOf(3)] })).toEqual([true]);
     expect(await refused({ kind: 'nodesStart', clusterId, nodeIds: [nodeIdOf(3)] })).toEqual([false]);
   });
 
-  it('work on several nodes is in the way of work on any', async () => {
-    begin('nodeStart', { clusterId });
+  it('work on all nodes is in the way of work on any', async () => {
+    begin('certificatesRotate', { clusterId, changes: ['nodes'] });
     expect(await refused(...others.slice(0, 5))).toEqual([true, true, false, false, false]);
     expect(await refused({ kind: 'nodesStart', clusterId, nodeIds: [nodeId] })).toEqual([true]);
   });
 
-  it.each<Operation['kind']>(['clusterRestart', 'certificatesRotate', 'hostReboot'])(
-    '%s would undo the stop of a node',
-    async (kind) => {
-      begin(kind);
-      expect(await refused(...others.slice(0, 5))).toEqual([true, true, false, false, false]);
-    },
-  );
+  it('a rolling restart would undo the stop of a node, and a failover', async () => {
+    const { touches } = restart.plan({ clusterId }, { cluster: storedExample, hosts: [] });
+    begin('clusterRestart', { clusterId, ...touches });
+    expect(await refused(...others.slice(0, 5))).toEqual([true, true, false, true, false]);
+  });
 
   it('another cluster’s work is in nobody’s way', async () => {
     begin('clusterDestroy', { clusterId: 'c-00000009' });

@@ -3,18 +3,27 @@ import type { Action, Consequence } from '../../../contract/actions.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { type ClusterStatus, clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { orderInTheWay } from '../../monitoring/status/unfinished-order.ts';
-import { advice, objections, textOf } from '../../state/failures/pure/advice.ts';
+import { advice, objections } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import { planChange, type Request, refusedBy } from '../runner/admission.ts';
-import type { Change, Looking, Outcome, RunnerContext, Step } from '../runner/change.ts';
+import { planChange, previewOfPlan, refusedBy, type Request } from '../runner/admission.ts';
+import {
+  type Change,
+  type Looking,
+  type Outcome,
+  type RunnerContext,
+  type Step,
+  UNKNOWN,
+  type Work,
+} from '../runner/change.ts';
+import { nodePart, type Touches } from '../runner/conflicts.ts';
 import { refuseOutdated } from '../runner/consent.ts';
-import { beginChange, joinOutcomes, resultOf } from '../runner/runner.ts';
-import type { ActionPort, ActionStep, OtherChanges } from './action-kind.ts';
+import { joinOutcomes, midway, resultOf } from '../runner/outcomes.ts';
+import { beginChange } from '../runner/runner.ts';
+import type { ActionPort, OtherChanges } from './action-kind.ts';
 import { auditedPort } from './audited.ts';
 import { alreadyThere, consentToCheck, consequenceOf } from './consequence.ts';
 import type { FaultPort } from './fault-port.ts';
-import { doneSteps, keyOf, stepsLeft, storeProgress } from './progress.ts';
 import { kindOf } from './registry.ts';
 import { stepsOf } from './steps.ts';
 
@@ -24,93 +33,84 @@ interface Facts {
   readonly cluster: StoredCluster;
   readonly status: ClusterStatus;
   readonly consequence: Consequence;
-  /** The steps that an interrupted run has done, and those that follow. */
-  readonly done: readonly string[];
-  readonly left: readonly ActionStep[];
 }
-
-/** Operations on the whole cluster, which conflict with every action. */
-const makesOrRemoves: ReadonlySet<string> = new Set<Operation['kind']>([
-  'clusterCreate',
-  'clusterDestroy',
-  'membersChange',
-  'clusterRestore',
-  'clusterRecover',
-  'labUp',
-  'labDown',
-]);
 
 const act: Change<Action, Facts, ActionContext> = {
   name: 'action',
+  refusesConflicts: true,
   observe({ faults, store }: { faults: Pick<FaultPort, 'observed'>; store: FleetStore }, action) {
     const observed = faults.observed(action.clusterId);
     const status = clusterStatusOf(observed);
     const { waitsForNobody, endsOrders } = kindOf(action);
     const unfinished = waitsForNobody || endsOrders ? null : orderInTheWay(status);
     const consequence = { ...consequenceOf(observed, action), ...(unfinished && objections([unfinished], [])) };
-    const all = alreadyThere(status, action) === null ? stepsOf(status, action) : [];
-    const done = all.length > 1 ? doneSteps(store, status, kindOf(action).title(status, action)) : [];
-    return { cluster: store.cluster(action.clusterId), status, consequence, done, left: stepsLeft(all, done) };
+    return { cluster: store.cluster(action.clusterId), status, consequence };
   },
-  plan(action, { cluster, status, consequence, done, left }) {
+  plan(action, { cluster, status, consequence }) {
     const kind = kindOf(action);
     const { waitsForNobody } = kind;
     const already = alreadyThere(status, action);
     const checked = consentToCheck(consequence);
     const outcomes: Outcome[] = [];
-    const hasSeveral = done.length + left.length > 1;
-    const noteDone = ({ store, nodes }: ActionContext, count: number) => {
-      const keys = [...done, ...left.slice(0, count).map(keyOf)];
-      const progress = { title: kind.title(status, action), done: keys, atUnixMs: nodes.clock() };
-      storeProgress(store, cluster.clusterId, count < left.length ? progress : null);
-    };
-    const steps = left.map(
-      ({ title, says, stops, run }): Step<ActionContext> => ({
+    const steps = (already === null ? stepsOf(status, action) : []).map(
+      ({ title, says, stops, run }): Step<Work<ActionContext>> => ({
         title,
         saysOnHosts: 'steps' in kind ? says : consequence.runs,
         risk: stops || checked ? 'stopsVoter' : 'changesHost',
         ...(stops && { stops }),
-        // Nothing follows a step whose outcome is unknown.
-        applies: () => typeof joinOutcomes(outcomes) === 'string',
-        done: () => resultOf(joinOutcomes(outcomes)).detail ?? '',
+        done: () => resultOf(joinOutcomes(outcomes)).detail,
         async run(work) {
           outcomes.push(await run(auditedPort(work), work.run));
-          if (hasSeveral && typeof outcomes.at(-1) === 'string') noteDone(work.parts, outcomes.length);
+          return typeof outcomes.at(-1) === 'string' ? undefined : UNKNOWN;
         },
       }),
     );
-    const stopped = steps.find(({ stops }) => stops?.verb === 'stop')?.stops?.nodeId;
+    const hasSeveral = steps.length > 1;
+    const order = { kind: 'continueChange', cluster: cluster.name, action } as const;
     const [first, ...more] = consequence.refusals;
     return {
       kind: kind.recordedAs,
       title: kind.title(status, action),
       cluster,
       nodeId: 'nodeId' in action ? action.nodeId : 'target' in action ? action.target : null,
-      hostId: status.members.find(({ nodeId }) => nodeId === stopped)?.hostId,
       refusals: first === undefined ? [] : [advice(first, ...(consequence.remedies ?? [])), ...more],
       consent: checked,
-      conflictsWith: (other) =>
-        !waitsForNobody && (makesOrRemoves.has(other.kind) || !!kind.clashesWith?.(action, other)),
-      previewsConflicts: true,
+      touches: hasSeveral ? undefined : touchesOf(status, action),
+      resume: hasSeveral ? { order, skipsDone: true } : undefined,
       unfinished: 'judged',
       lock: waitsForNobody ? 'ignore' : hasSeveral ? 'majority' : 'respect',
       steps,
-      wayOn: 'To continue, run it again.',
+      onFailure: (_, error, done) => midway(error, done, 'To continue, run it again.'),
       outcome: () => already ?? joinOutcomes(outcomes),
     };
   },
 };
 
+/** A kill does not count as a stop, because it is the way out of one that hangs. */
+function touchesOf(status: ClusterStatus, action: Action): Touches | undefined {
+  const kind = kindOf(action);
+  const own = kind.touches?.(action, status) ?? {};
+  if (own === 'all') return undefined;
+  const stops = stepsOf(status, action).flatMap(({ stops }) => (stops && stops.verb !== 'kill' ? stops : []));
+  const changes = [...(own.changes ?? []), ...stops.map(({ nodeId }) => nodePart(nodeId))];
+  // A reboot of its host would start the node again.
+  const stopped = status.members.find((one) =>
+    stops.some(({ nodeId, verb }) => verb === 'stop' && nodeId === one.nodeId),
+  );
+  const needs = kind.waitsForNobody ? [] : ['members' as const, ...changes, ...(own.needs ?? [])];
+  return { changes, needs, hostId: stopped?.hostId };
+}
+
 /** Throws FailureError `notFound`. */
 export async function previewAction(parts: Looking<ActionContext>, action: Action): Promise<Consequence> {
   const { facts, plan } = await planChange(parts, act, { order: action });
-  const { consequence, done } = facts;
+  const { consequence } = facts;
   const kind = kindOf(action);
-  const continues = done.length === 0 ? [] : ['This continues an interrupted run, after the steps that it has done.'];
+  const { refusals, warnings } = previewOfPlan(plan);
   return {
     ...consequence,
-    refusals: (plan.refusals ?? []).map(textOf),
-    warnings: [...consequence.warnings, ...continues],
+    refusals,
+    warnings: [...consequence.warnings, ...warnings],
     runs: (await kind.runs?.(parts, facts.status)) ?? plan.steps.flatMap(({ saysOnHosts = [] }) => saysOnHosts),
   };
 }

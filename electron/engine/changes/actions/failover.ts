@@ -46,7 +46,7 @@ export const failover: ActionKind<ActionOf<'failover'>> = {
         undo: leader ? `Move leadership back to ${leader.name}.` : null,
       };
     }),
-  clashesWith: (_, running) => running.kind === 'failover',
+  touches: () => ({ changes: ['leader'] }),
   run: ({ nodes }, run, action) => runFailover(nodes, run, { ...action, isChosen: true }),
 };
 

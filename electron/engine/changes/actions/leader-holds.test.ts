@@ -2,6 +2,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import type { Operation } from '../../../contract/model.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
+import type { RunningOperation } from '../../state/operations/operations.ts';
 import { holdLeaders } from './leader-holds.ts';
 
 it('holds the nodes that prefer a site for as long as a drill runs, but not for a backup', async () => {
@@ -10,7 +11,8 @@ it('holds the nodes that prefer a site for as long as a drill runs, but not for 
   const change = { 2: { sample: { leaderSite: { site: 'a', isInSite: false } } } };
   const status = clusterStatusOf(observedExample({ voters: 3, change }));
   const call = vi.fn(() => Promise.reject(new Error('the host is away')));
-  const operation = (kind: Operation['kind']) => ({ kind, clusterId: 'c-00000001', endedAtUnixMs: null }) as Operation;
+  const operation = (kind: Operation['kind']) =>
+    ({ kind, clusterId: 'c-00000001', endedAtUnixMs: null }) as RunningOperation;
   let running = [operation('clusterBackup')];
   let changed: (operation: Operation) => void = () => undefined;
   const stop = holdLeaders({

@@ -4,7 +4,6 @@
  */
 import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-node/contract/agent.ts';
 import type { ServiceState } from '../../../../cluster-node/contract/sample.ts';
-import type { Operation } from '../../../contract/model.ts';
 import { AgentError, isOutcomeUnknown } from '../../hosts/agents/agent-error.ts';
 import type { NodePort, ServicePort } from '../../monitoring/live/node-port.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
@@ -48,21 +47,6 @@ export function beginning(port: NodePort, { clusterId, nodeId }: { clusterId: st
 /** If the node was the leader, the time without a leader is measured from here. */
 export function markEnd(port: NodePort, began: Began): void {
   if (began.led) port.leaders.markEnded(began.clusterId, began.member.memberSlot, port.clock());
-}
-
-/** Operations that start or stop nodes. Those on the whole cluster would undo a stop, or count on a node that is gone. */
-const startsOrStops: ReadonlySet<string> = new Set<Operation['kind']>([
-  'nodeStart',
-  'nodeStop',
-  'nodeRestart',
-  'clusterRestart',
-  'certificatesRotate',
-  'hostReboot',
-]);
-
-/** True if the operation starts, stops or restarts one of these nodes. One without a node concerns several. Kills do not count. */
-export function isServiceWork({ kind, nodeId }: Operation, nodeIds: readonly string[]): boolean {
-  return startsOrStops.has(kind) && (nodeId === null || nodeIds.includes(nodeId));
 }
 
 type ServiceCall = Extract<AgentCall, 'start' | 'stop' | 'restart'>;

@@ -4,7 +4,7 @@ import { connectivityNow } from '../../monitoring/status/connectivity.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import type { ActionKind, ActionOf, ActionStep } from './action-kind.ts';
 import { followLeader } from './next-leader.ts';
-import { beginning, isServiceWork, markEnd, onHost, serve, whole } from './node-service.ts';
+import { beginning, markEnd, onHost, serve, whole } from './node-service.ts';
 import {
   goneFrom,
   interruptionMs,
@@ -42,7 +42,6 @@ export const nodeStop: ActionKind<ActionOf<'nodeStop'>> = {
         undo: `Start ${member.name}.`,
       };
     }),
-  clashesWith: ({ nodeId }, running) => isServiceWork(running, [nodeId]),
   steps: (status, { nodeId }) => nodeWithId(status, nodeId).map((member) => stopStep(status, member)),
 };
 

@@ -6,11 +6,12 @@ import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { type Advice } from '../../state/failures/pure/advice.ts';
+import { nodePart } from '../runner/conflicts.ts';
 import type { ActionKind, ActionOf, FaultKind } from './action-kind.ts';
 import { whyIdle } from './holders.ts';
 import { injectFault } from './inject.ts';
 import { followLeader } from './next-leader.ts';
-import { beginning, isServiceWork, markEnd, whole } from './node-service.ts';
+import { beginning, markEnd, whole } from './node-service.ts';
 import * as connectivity from './on-node.ts';
 
 export const pause: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
@@ -53,7 +54,7 @@ export const pause: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
         undo: `Heal it. Its host resumes ${name} after ${formatDuration(ttlMs)}, with or without this console.`,
       };
     }),
-  clashesWith: ({ nodeId }, running) => isServiceWork(running, [nodeId]),
+  touches: ({ nodeId }) => ({ needs: [nodePart(nodeId)] }),
   nature: (_, { nodeId, members }) => natureOf(members.find((one) => one.nodeId === nodeId)?.name ?? nodeId),
   run: async ({ nodes, faults }, run, action) => {
     const { clusterId, ttlMs } = action;

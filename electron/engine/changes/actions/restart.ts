@@ -6,7 +6,7 @@ import { adviceWhileDown } from '../../monitoring/status/next-steps.ts';
 import type { ActionKind, ActionOf, ActionStep } from './action-kind.ts';
 import { catchUp } from './catch-up.ts';
 import type { Draft } from './draft.ts';
-import { beginning, isServiceWork, markEnd, onHost, serve } from './node-service.ts';
+import { beginning, markEnd, onHost, serve } from './node-service.ts';
 import {
   backMs,
   backSeconds,
@@ -46,7 +46,6 @@ export const nodeRestart: ActionKind<ActionOf<'nodeRestart'>> = {
         undo: null,
       };
     }),
-  clashesWith: ({ nodeId }, running) => isServiceWork(running, [nodeId]),
   steps: (status, { nodeId }) => nodeWithId(status, nodeId).map((member) => restartStep(status, member)),
 };
 

@@ -9,12 +9,13 @@ import { limitMs } from '../../state/failures/limits.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import type { Outcome } from '../runner/change.ts';
+import { nodePart } from '../runner/conflicts.ts';
 import { follow, memberOf } from '../runner/follow.ts';
-import { joinOutcomes } from '../runner/runner.ts';
+import { joinOutcomes } from '../runner/outcomes.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import { catchUp } from './catch-up.ts';
 import type { Draft } from './draft.ts';
-import { beginning, isServiceWork, onHost, serve } from './node-service.ts';
+import { beginning, onHost, serve } from './node-service.ts';
 import { nameOf, nodesThatAre, noSuchNode, refused, runsOn, unaskable } from './on-node.ts';
 
 export const nodeStart: ActionKind<ActionOf<'nodeStart'>> = {
@@ -28,7 +29,7 @@ export const nodeStart: ActionKind<ActionOf<'nodeStart'>> = {
   },
   already: (status, { nodeId }) => runsAlready(status, nodeId),
   consequence: (status, { nodeId }) => consequence(status, [nodeId]),
-  clashesWith: ({ nodeId }, running) => isServiceWork(running, [nodeId]),
+  touches: ({ nodeId }) => ({ changes: [nodePart(nodeId)] }),
   run: async ({ nodes }, run, action) => {
     const began = beginning(nodes, action);
     run.announce([onHost(began, 'Start'), onHost(began, 'Catch up')]);
@@ -52,7 +53,7 @@ export const nodesStart: ActionKind<ActionOf<'nodesStart'>> = {
     return each.includes(null) ? null : each.join(' already; nothing to do. ');
   },
   consequence: (status, { nodeIds }) => consequence(status, nodeIds),
-  clashesWith: ({ nodeIds }, running) => isServiceWork(running, nodeIds),
+  touches: ({ nodeIds }) => ({ changes: nodeIds.map(nodePart) }),
   run: ({ nodes }, run, action) => startSeveral(nodes, run, action),
 };
 

@@ -4,7 +4,7 @@ import type { Consent } from '../../../contract/consent.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import type { Outcome } from '../runner/change.ts';
-import { joinOutcomes } from '../runner/runner.ts';
+import { joinOutcomes } from '../runner/outcomes.ts';
 import { stopVoter } from '../runner/stop-voter.ts';
 import type { ActionPort, ActionStep } from './action-kind.ts';
 import { kindOf } from './registry.ts';

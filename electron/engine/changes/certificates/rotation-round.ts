@@ -17,7 +17,7 @@ import { explained, type NodeOnHost, type Recipients, reachedOf } from '../insta
 import type { ClusterStep, ClusterWork, ProvisioningParts } from '../install/cluster/rollout.ts';
 import { isMajority } from '../install/cluster/some-hosts.ts';
 import type { Change } from '../runner/change.ts';
-import { midway } from '../runner/runner.ts';
+import { midway } from '../runner/outcomes.ts';
 
 /** `keptFormer`: the nodes trust this console's authority beside one whose key is not here. */
 type Ending = 'renewed' | 'replaced' | 'paused' | 'keptFormer';
@@ -92,8 +92,6 @@ export const rotationRound: Change<RoundOrder, Facts, ProvisioningParts> = {
       kind: 'certificatesRotate',
       title: `Replace the certificates of ${cluster.name}`,
       cluster,
-      conflictsWith: () => false,
-      unfinished: 'judged',
       lock: 'some',
       steps,
       outcome: () => (order.progress.ending = ending),
@@ -256,6 +254,6 @@ function inStage({ hold, order }: Course, phase: HostPhase, step: ClusterStep): 
       cluster: cluster.name,
     });
     const done = `The replacement of certificates stopped in "${stages[phase]}".`;
-    return run.signal.aborted ? error : midway(error, { done, wayOn });
+    return run.signal.aborted ? error : midway(error, done, wayOn);
   });
 }

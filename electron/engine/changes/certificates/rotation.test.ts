@@ -2,10 +2,9 @@ import { expect, it } from 'vitest';
 import type { RotateOrder } from '../../../contract/certificates.ts';
 import type { Rotation } from '../../state/certificates/key-rotation.ts';
 import type { KeysCondition } from '../../state/certificates/next-round.ts';
-import { failureOf } from '../../state/failures/failure.ts';
 import { cluster } from '../install/cluster/nodes-under-test.ts';
-import type { ClusterWork } from '../install/cluster/rollout.ts';
 import { runsOf } from '../runner/admission.ts';
+import { callFailure } from '../runner/fleet-under-test.ts';
 import { type RotationFacts, rotation } from './rotation.ts';
 
 type Given = Partial<KeysCondition> & Partial<Omit<RotationFacts, 'keys'>>;
@@ -45,13 +44,8 @@ it.for<[string | null, Partial<RotateOrder>, Given]>([
   ['refused', { authority: true, hold: true }, orderedIn('renew')],
   [null, { authority: true, hold: true }, orderedIn('handOut')],
   [null, { hold: true, authority: true }, orderedIn('trustBoth')],
-])('judges the order: %s (%#)', async ([kind, order, given]) => {
-  const check = planOf(order, given).steps.find(({ title }) => title === 'Check the order');
-  const refusal = (async () => check!.run({} as ClusterWork))().then(
-    () => null,
-    (error) => failureOf(error).kind,
-  );
-  expect(await refusal).toBe(kind);
+])('judges the order: %s (%#)', ([kind, order, given]) => {
+  expect(callFailure(planOf(order, given))?.kind ?? null).toBe(kind);
 });
 
 it('needs most hosts for a new authority only if there is another way', () => {

@@ -44,6 +44,14 @@ export interface RotationFacts extends NodeFacts {
  */
 export const rotation: Change<Order, RotationFacts, ProvisioningParts> = {
   name: 'rotation',
+  planLater: {
+    // A console that is behind must hear that before any refusal, because it judges by outdated keys.
+    outline: async (parts, order) => ({
+      ...rotation.plan(order, await rotation.observe(parts, order)),
+      refusals: [],
+      steps: [{ title: 'Read the record', risk: 'none', run: ({ claim }) => claim.look() }],
+    }),
+  },
   async observe(parts, { clusterId }) {
     const { dates, clock, keysOf } = parts;
     const { cluster, nodes } = observeNodes(parts, clusterId);
@@ -69,13 +77,10 @@ export const rotation: Change<Order, RotationFacts, ProvisioningParts> = {
       cluster,
       // Without valid certificates and their key, a restore or recovery can be neither continued nor begun anew.
       unfinished: needsRepair && cluster.lifecycle !== 'destroying' ? 'judged' : undefined,
+      refusals: refusal ? [refusal] : [],
+      touches: { changes: ['nodes', 'leader'] },
       lock: 'some',
-      steps: [
-        // A console that is behind must hear that first, because it judges by outdated keys.
-        { title: 'Read the record', risk: 'none', run: ({ claim }) => claim.look() },
-        { title: 'Check the order', risk: 'none', run: () => refusal && Promise.reject(refusal) },
-        ...(isFinished || refusal ? [] : [...preparation(order, keys, progress), ...rounds(order, facts, progress)]),
-      ],
+      steps: isFinished || refusal ? [] : [...preparation(order, keys, progress), ...rounds(order, facts, progress)],
       outcome: (work) =>
         isFinished
           ? `Nothing to finish: the nodes of ${name} trust one CA.`

@@ -69,6 +69,7 @@ export const trustChange: Change<TrustQuestion, Facts, ProvisioningParts> = {
       cluster,
       refusals: refusalsOf(facts),
       warnings: meaning.warnings,
+      touches: { changes: ['nodes'] },
       lock: 'some',
       steps: [
         { title: 'Store the trust', risk: 'changesHost', says: meaning.runs, run: (work) => storeTrust(work, change) },

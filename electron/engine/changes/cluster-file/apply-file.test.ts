@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { FileOrder } from '../../../contract/cluster-files.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { beginFleetChange } from '../runner/fleet-change.ts';
-import { fleetContext } from '../runner/fleet-under-test.ts';
+import { callFailure, fleetContext } from '../runner/fleet-under-test.ts';
+import { beginChange } from '../runner/runner.ts';
 import { applyFile } from './apply-file.ts';
 import type { FileParts, Step } from './parts.ts';
 import { type FileFacts, showPlan } from './plan-file.ts';
@@ -32,7 +32,7 @@ function orderFor(facts: FileFacts): FileOrder {
 describe('the plan of a file is not carried out', () => {
   const step = (more: Partial<Step>): Step => ({ title: 'Change', begin: async () => [], ...more });
   const obstacle = (facts: FileFacts, given: Partial<FileOrder> = {}) =>
-    applyFile.plan({ ...orderFor(facts), ...given }, facts).obstacle?.failure;
+    callFailure(applyFile.plan({ ...orderFor(facts), ...given }, facts));
 
   it('until each node that it deletes is named', () => {
     const facts = factsOf([step({ deletes: 'node-1' }), step({}), step({ deletes: 'node-3' })]);
@@ -77,7 +77,7 @@ describe('the plan of a file is not carried out', () => {
 });
 
 function apply(facts: FileFacts, parts: object) {
-  return beginFleetChange(parts as FileParts, { ...applyFile, observe: () => facts }, orderFor(facts));
+  return beginChange(parts as FileParts, { ...applyFile, observe: () => facts }, { order: orderFor(facts) });
 }
 
 it.for([

@@ -9,25 +9,29 @@ import type { Operation } from '../../../contract/model.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { advice } from '../../state/failures/pure/advice.ts';
 import { WHOLE } from '../install/cluster/rollout.ts';
-import { awaitPart, type FleetChange, type FleetStep } from '../runner/fleet-change.ts';
+import { awaitPart } from '../runner/await-part.ts';
+import { type Change, type Plan } from '../runner/change.ts';
 import type { FileParts, FileWork, Step } from './parts.ts';
 import { type FileFacts, observeFile, showPlan } from './plan-file.ts';
 
 /** The call fails with `badClusterFile`, `refused`, `stalePlan`, `notConfirmed` or `notAgreed`, before any change. */
-export const applyFile: FleetChange<FileOrder, FileFacts, FileParts> = {
+export const applyFile: Change<FileOrder, FileFacts, FileParts, null> = {
   name: 'clusterFile',
+  refusesConflicts: true,
   observe: observeFile,
   plan(order, facts) {
     const { cluster, steps } = facts;
     const shown = showPlan(facts);
     const [first, ...more] = shown.refusals;
+    const notAgreed = [whyNotAgreed(shown, order) ?? []].flat();
     const done: Operation[] = [];
     return {
       kind: 'clusterCreate',
       title: `Apply the file of ${shown.name}`,
-      cluster,
-      refusals: first === undefined ? [] : [advice(first, ...(shown.remedies ?? [])), ...more],
-      obstacle: whyNotAgreed(shown, order),
+      cluster: null,
+      lock: 'ignore',
+      touches: { reserves: cluster ? [cluster.clusterId] : [] },
+      refusals: first === undefined ? notAgreed : [advice(first, ...(shown.remedies ?? [])), ...more],
       steps: steps.map((step, at) => {
         const isLast = steps.slice(at + 1).every(({ isDuty }) => isDuty);
         return rowOf(step, { number: at + 1, isLast, done });
@@ -62,10 +66,11 @@ function whyNotAgreed(plan: FilePlan, order: FileOrder): FailureError | null {
 function rowOf(
   step: Step,
   { number, isLast, done }: { number: number; isLast: boolean; done: Operation[] },
-): FleetStep<FileParts> {
+): Plan<FileParts, null>['steps'][number] {
   const row = { ...WHOLE, step: `${number}. ${step.title}` };
   return {
     title: 'Make a change of the file',
+    risk: 'none',
     rows: [row],
     run: (work) =>
       work.run.step(row, async (report) => {

@@ -1,6 +1,6 @@
 import { implement } from '@orpc/server';
 import { clusterFileCalls } from '../../../contract/cluster-files.ts';
-import { beginFleetChange } from '../runner/fleet-change.ts';
+import { beginChange } from '../runner/runner.ts';
 import { applyFile } from './apply-file.ts';
 import { addHosts, hostsOf } from './file-hosts.ts';
 import type { FileParts } from './parts.ts';
@@ -17,6 +17,6 @@ export function clusterFileHandlers(parts: FileParts) {
     addHosts: os.addHosts.handler(async ({ input: { text, source, folder } }) => ({
       waiting: await addHosts(parts, await hostsOf(parts, readClusterFile(text, source), folder)),
     })),
-    apply: os.apply.handler(({ input }) => beginFleetChange(parts, applyFile, input)),
+    apply: os.apply.handler(({ input }) => beginChange(parts, applyFile, { order: input, why: input.why })),
   });
 }

@@ -10,7 +10,12 @@ import type { FileHost } from './file-hosts.ts';
 import { hostSteps } from './host-steps.ts';
 import type { FileParts, FileWork } from './parts.ts';
 
-vi.mock('../runner/runner.ts');
+vi.mock(import('../runner/runner.ts'), async (original) => {
+  const real = await original();
+  const beginChange = (...given: Parameters<typeof real.beginChange>) =>
+    given[1].name === 'followHost' ? undefined : real.beginChange(...given);
+  return { ...real, beginChange: beginChange as typeof real.beginChange };
+});
 vi.mock('../install/plan/address-fitness.ts', () => ({ addressFindings: () => [] }));
 
 const { member, host } = members[0]!;

@@ -9,8 +9,7 @@ import type { ConfigWorld } from '../../hosts/ssh/config/world.ts';
 import type { HostChangeParts } from '../host-address/host-change.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
 import type { Request } from '../runner/admission.ts';
-import type { Change, Looking } from '../runner/change.ts';
-import type { FleetWork } from '../runner/fleet-change.ts';
+import { type Change, type Looking, type Work } from '../runner/change.ts';
 import { beginChange } from '../runner/runner.ts';
 
 export interface FileParts extends HostChangeParts {
@@ -24,7 +23,7 @@ export interface FileParts extends HostChangeParts {
 }
 
 export type FileReader = Looking<FileParts>;
-export type FileWork = FleetWork<FileParts>;
+export type FileWork = Work<FileParts, null>;
 
 /** Begins the change that a command would begin, so the same guards hold, but under the file's lock. */
 export async function beginPart<Order, Facts>(

@@ -88,7 +88,7 @@ function planNew(options: ApplyOptions, facts: NewFacts): Plan<ProvisioningParts
   // Only its name can be taken, and `storeNew` checks that.
   return {
     ...planApply(options, { ...facts, isNew: true }),
-    conflictsWith: () => false,
+    touches: { needs: [] },
     admit: (parts) => storeNew(parts, facts),
   };
 }

@@ -6,12 +6,13 @@ import { followHost } from '../host-address/host-change.ts';
 import { nodes } from '../install/cluster/nodes-under-test.ts';
 import { abandonDestruction, destroy, previewDestruction } from '../install/cluster/removal.ts';
 import { restart } from '../install/cluster/restart.ts';
-import { type ClusterWork, openRollout } from '../install/cluster/rollout.ts';
+import { type ClusterWork, type Rollout } from '../install/cluster/rollout.ts';
 import type { PlanRecord } from '../install/plan/plan-record.ts';
 import { runsOf } from '../runner/admission.ts';
-import { fleetContext } from '../runner/fleet-under-test.ts';
+import { REPLACES_DATA } from '../runner/conflicts.ts';
+import { callFailure, fleetContext } from '../runner/fleet-under-test.ts';
 import { create } from './new-cluster.ts';
-import { type ApplyFacts, planApply } from './provisioning.ts';
+import { type ApplyFacts, lockIfNeeded, planApply } from './provisioning.ts';
 
 const example = clusterStatusOf(observedExample({ voters: 3 })).cluster;
 const orders = storedClusterSchema.parse({ ...example, runtimeVersion: '24', releaseVersion: 'earlier' });
@@ -41,7 +42,8 @@ describe('an apply', () => {
   it('makes all its checks before the first step that needs the lock of a majority', () => {
     const plan = planApply({ agreed }, factsOf());
     const firstChange = plan.steps.findIndex(({ risk }) => risk !== 'none');
-    expect(plan).toMatchObject({ lock: 'majority', hash: 'abcd', obstacle: null });
+    expect(plan).toMatchObject({ lock: 'byStep', audit: { plan: 'abcd' }, refusals: [] });
+    expect(plan.steps[firstChange]?.title).toBe(lockIfNeeded.title);
     expect(titlesOf(plan).slice(0, firstChange)).toEqual(
       expect.arrayContaining([
         "Read the cluster's record",
@@ -82,10 +84,8 @@ describe('an apply', () => {
     [1, true, true],
     [0, false, true],
   ] as const)('with %i changes and a current record: %s, needs the lock: %s', async ([changes, isRecorded, needs]) => {
-    const parts = { store: { listMembers: () => [] }, keysOf: () => ({ dir: '/nonexistent' }) };
-    const work = { parts, cluster: orders } as unknown as ClusterWork;
-    Object.assign(await openRollout(work), { changes, isRecorded });
-    expect(planApply({}, factsOf()).needsLock?.(work)).toBe(needs);
+    const rollout = { changes, isRecorded, claim: { take: async () => true } } as unknown as Rollout;
+    expect(await lockIfNeeded.run(rollout)).toBe(needs);
   });
 
   it('is complete only after a quorum has taken a write', () => {
@@ -94,8 +94,8 @@ describe('an apply', () => {
   });
 
   it('is kept out by an unfinished order', () => {
-    const { obstacle } = planApply({}, { ...factsOf(), inTheWay: 'Destroy it again.' });
-    expect(obstacle?.failure).toMatchObject({ kind: 'unfinishedChange', nextStep: 'Destroy it again.' });
+    const plan = planApply({}, { ...factsOf(), inTheWay: 'Destroy it again.' });
+    expect(callFailure(plan)).toMatchObject({ kind: 'unfinishedChange', nextStep: 'Destroy it again.' });
   });
 
   it.for([
@@ -137,7 +137,7 @@ describe('a creation', () => {
     [true, 'abcd'],
     [false, null],
   ] as const)('is held to an earlier plan only if that was agreed: %s', ([isAgreed, hash]) => {
-    expect(create.plan({ planned: agreed, isAgreed }, facts).hash).toBe(hash);
+    expect(create.plan({ planned: agreed, isAgreed }, facts).audit?.plan).toBe(hash);
   });
 
   it('stores nothing if another command has taken the name meanwhile', () => {
@@ -154,7 +154,7 @@ describe('a destruction', () => {
     destroy.plan({ clusterId }, { before: { ...orders, ...changed }, nodes });
 
   it("needs the cluster's name, and the lock of the hosts that answer", () => {
-    expect(planOf({})).toMatchObject({ confirms: { name: 'orders' }, lock: 'reachable' });
+    expect(planOf({})).toMatchObject({ confirms: { name: 'orders' }, touches: REPLACES_DATA, lock: 'reachable' });
     expect(planOf({}).steps.map(({ risk }) => risk)).toEqual(['none', 'touchesData', 'none']);
   });
 
@@ -211,5 +211,8 @@ describe('a destruction', () => {
 
 it('a restart makes its checks before it stops a node, under the lock of a majority', () => {
   const { lock, steps } = restart.plan({ clusterId }, { cluster: orders, hosts: [] });
-  expect([lock, steps.map(({ risk }) => risk)]).toEqual(['majority', ['none', 'none', 'none', 'stopsVoter', 'none']]);
+  expect([lock, steps.map(({ risk }) => risk)]).toEqual([
+    'majority',
+    ['none', 'none', 'none', 'none', 'stopsVoter', 'none'],
+  ]);
 });

@@ -8,6 +8,7 @@ import { orderBeforeApply, unfinishedReseed } from '../../monitoring/status/unfi
 import { type Advice, objections } from '../../state/failures/pure/advice.ts';
 import { counted } from '../../state/failures/pure/wording.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../state/store/records.ts';
+import { setLifecycle } from '../generations/phases.ts';
 import { refuseEmptied } from '../install/cluster/emptied.ts';
 import { checkHosts, hostsLeft, namesOf, reportHostsAway } from '../install/cluster/hosts-away.ts';
 import { observeQuota } from '../install/cluster/low-quota.ts';
@@ -15,9 +16,10 @@ import * as phase from '../install/cluster/phases.ts';
 import { findPlan, planStoredCluster, refusedPlan, withVersions } from '../install/cluster/planning.ts';
 import {
   type ClusterStep,
-  type ClusterWork,
+  onAllHosts,
   type ProvisioningParts,
-  rolloutOf,
+  type Rollout,
+  type RolloutStep,
   rowsOn,
 } from '../install/cluster/rollout.ts';
 import type { ClusterContext } from '../install/host/context.ts';
@@ -87,49 +89,47 @@ export function planApply(options: ApplyOptions, facts: ApplyFacts): Plan<Provis
   const usualTitle = `Apply to ${before.name}`;
   const { title = usualTitle, agreed = null, follows = false, says = linesOf(agreed) } = options;
   const hostRows = hosts.flatMap((host) => rowsOn([host], ...hostStepsOf('present', before.place)));
+  const { steps, rollout } = onAllHosts([
+    phase.readRecord,
+    { ...checkHosts(follows ? 'majority' : facts.isNew ? 'allToBegin' : 'allWhileServing'), rows: hostRows },
+    refuseEmptied(before),
+    ...(facts.isNew || wanted.settings?.quotaBytes === undefined ? [] : [refuseLowQuota]),
+    ...(agreed === null ? [] : [phase.refuseStalePlan(agreed)]),
+    ...(follows ? [phase.leaveStopped] : []),
+    phase.countChanges,
+    countLeftovers,
+    phase.captureHosts,
+    phase.ensureAuthority,
+    lockIfNeeded,
+    { ...putMovedDataBack, says: sayLeftovers(leftovers).putBack },
+    phase.issueCertificates,
+    { ...phase.installFiles, says: says.install },
+    { ...phase.startNodes, says: says.start },
+    phase.awaitCertificates,
+    phase.verifyHosts,
+    phase.awaitQuorum,
+    { ...removeLeftovers, says: sayLeftovers(leftovers).remove },
+    { ...phase.testWrite, says: 'check that a leader has a quorum, and that every node reads a test write' },
+    ...(facts.isNew ? [] : endWithoutSomeHosts),
+    phase.recordOtherMembers,
+    markProvisioned,
+  ]);
   return {
     kind: 'clusterCreate',
     title,
-    recordedAs: follows ? title : usualTitle,
+    audit: { title: follows ? title : usualTitle, plan: agreed?.hash ?? null },
     cluster: { ...wanted, lifecycle: 'provisioning' },
-    hash: agreed?.hash ?? null,
-    obstacle: inTheWay === null ? null : unfinishedChange(inTheWay),
+    refusals: inTheWay === null ? [] : [unfinishedChange(inTheWay)],
     unfinished: unfinishedReseed(before)?.stage === 'served' ? 'ends' : 'judged',
-    lock: 'majority',
-    needsLock: (work) => rolloutOf(work).changes > 0 || !rolloutOf(work).isRecorded,
-    steps: [
-      markProvisioning,
-      phase.readRecord,
-      { ...checkHosts(follows ? 'majority' : facts.isNew ? 'allToBegin' : 'allWhileServing'), rows: hostRows },
-      refuseEmptied(before),
-      ...(facts.isNew || wanted.settings?.quotaBytes === undefined ? [] : [refuseLowQuota]),
-      ...(agreed === null ? [] : [phase.refuseStalePlan(agreed)]),
-      ...(follows ? [phase.leaveStopped] : []),
-      phase.countChanges,
-      countLeftovers,
-      phase.captureHosts,
-      phase.ensureAuthority,
-      { ...putMovedDataBack, says: sayLeftovers(leftovers).putBack },
-      phase.issueCertificates,
-      { ...phase.installFiles, says: says.install },
-      { ...phase.startNodes, says: says.start },
-      phase.awaitCertificates,
-      phase.verifyHosts,
-      phase.awaitQuorum,
-      { ...removeLeftovers, says: sayLeftovers(leftovers).remove },
-      { ...phase.testWrite, says: 'check that a leader has a quorum, and that every node reads a test write' },
-      ...(facts.isNew ? [] : endWithoutSomeHosts),
-      phase.recordOtherMembers,
-      markProvisioned,
-    ],
-    outcome: (work) => outcomeOf(work, facts.nowUnixMs),
+    lock: 'byStep',
+    steps: [markProvisioning, ...steps],
+    outcome: () => outcomeOf(rollout(), facts.nowUnixMs),
     onFailure(work, error) {
       // Before the lock no host was changed, so a whole cluster stays as it was.
       if (before.lifecycle === 'provisioned' && !work.claim.isTaken) work.parts.store.putCluster(before);
-      else markIncomplete(work);
+      else setLifecycle(work, 'incomplete');
       return error;
     },
-    onUnrecorded: markIncomplete,
   };
 }
 
@@ -147,8 +147,14 @@ function linesOf(agreed: PlanRecord | null): ApplyLines {
   };
 }
 
-const endWithoutSomeHosts: readonly ClusterStep[] = [
-  { ...phase.noteServing, applies: (work) => rolloutOf(work).away.length > 0 },
+export const lockIfNeeded: RolloutStep = {
+  title: 'Take the lock, unless there is nothing to do',
+  risk: 'changesHost',
+  run: ({ changes, isRecorded, claim }) => (changes > 0 || !isRecorded) && claim.take(),
+};
+
+const endWithoutSomeHosts: readonly RolloutStep[] = [
+  { ...phase.noteServing, applies: ({ away }) => away.length > 0 },
   reportHostsAway(hostsLeft),
 ];
 
@@ -180,12 +186,7 @@ const markProvisioned: ClusterStep = {
   },
 };
 
-function markIncomplete({ parts: { store }, cluster: { clusterId } }: ClusterWork): void {
-  store.putCluster({ ...store.cluster(clusterId), lifecycle: 'incomplete' });
-}
-
-function outcomeOf(work: ClusterWork, startedAtUnixMs: number): string {
-  const rollout = rolloutOf(work);
+function outcomeOf(rollout: Rollout, startedAtUnixMs: number): string {
   const { parts, cluster, changes, stopped, behind } = rollout;
   const serves = `serves on ${counted(phase.startedMembers(rollout).length, 'node')}`;
   const staying = stopped.length === 0 ? '' : ` (${namesOf(stopped)} stopped before, and left so)`;

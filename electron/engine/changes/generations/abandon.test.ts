@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ReseedOrder, StoredCluster, StoredMember } from '../../state/store/records.ts';
 import type { ClusterWork } from '../install/cluster/rollout.ts';
+import { callFailure } from '../runner/fleet-under-test.ts';
 import { abandonment, previewAbandonment } from './abandon.ts';
 
 const generation = { number: 2, startedAtUnixMs: 1, nextMemberSlot: 4 };
@@ -18,7 +19,7 @@ function planOf({ kind = 'restore', hasServed, away = [] }: { kind?: string; has
 
 it('needs the disks of all nodes, and names a way on without them', () => {
   const waysOf = (kind: string, away: string[]) =>
-    planOf({ kind, hasServed: false, away }).obstacle?.failure.remedies?.map((remedy) => remedy.kind);
+    callFailure(planOf({ kind, hasServed: false, away }))?.remedies?.map((remedy) => remedy.kind);
   expect(waysOf('restore', [])).toBeUndefined();
   expect(waysOf('restore', ['db3'])).toEqual(['checkHosts', 'continueChange']);
   expect(waysOf('restore', ['db2', 'db3'])).toEqual(['checkHosts', 'recoverCluster']);

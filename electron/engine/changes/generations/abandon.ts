@@ -16,7 +16,13 @@ import {
 import { type NodeOnHost, reachNode, surveyFolder } from '../data-folders/read-folder.ts';
 import { allHosts } from '../install/cluster/all-hosts.ts';
 import { wishesOf } from '../install/cluster/planning.ts';
-import { type ClusterStep, type ClusterWork, type ProvisioningParts, WHOLE } from '../install/cluster/rollout.ts';
+import {
+  type ClusterStep,
+  type ClusterWork,
+  onAllHosts,
+  type ProvisioningParts,
+  WHOLE,
+} from '../install/cluster/rollout.ts';
 import { stepName } from '../install/host/host-apply.ts';
 import { lookAtHost } from '../install/host/look.ts';
 import type { HostStep } from '../install/plan/host-plan.ts';
@@ -25,7 +31,7 @@ import { runsOf } from '../runner/admission.ts';
 import type { Change } from '../runner/change.ts';
 import { runOnNode, stopGeneration as stopOnHost } from './fence.ts';
 import { beforeOrder, generationIdOfOrder } from './order.ts';
-import { continueGeneration, markAs, markIncomplete } from './phases.ts';
+import { continueGeneration, markAs } from './phases.ts';
 import { takingBack } from './take-back.ts';
 
 interface Abandon {
@@ -65,18 +71,14 @@ export const abandonment: Change<Abandon, AbandonFacts, ProvisioningParts> = {
       kind: 'membersChange',
       title: `Abandon the unfinished change of ${cluster.name}`,
       cluster,
-      obstacle: away.length === 0 ? null : cannotTell(order, facts),
+      refusals: away.length === 0 ? [] : [cannotTell(order, facts)],
       // It is always part of an operation that keeps other changes out.
-      conflictsWith: () => false,
+      touches: { needs: [] },
       unfinished: 'judged',
       lock: 'some',
       steps: [...(isBegun ? stopGeneration(order, nodes) : []), ...back.steps],
       outcome: (work) =>
         `The ${what} of ${cluster.name} is abandoned. The nodes have the data from before.${back.sayLeft(work)}`,
-      onFailure(work, error) {
-        if (work.claim.isTaken) markIncomplete(work);
-        return error;
-      },
     };
   },
 };
@@ -154,7 +156,7 @@ function stopGeneration(order: ReseedOrder, nodes: readonly NodeOnHost[]): Clust
       run: (work) => allHosts(nodes, async (on) => void (await stop(work, on))),
     },
     look('Look for writes that came before the stop'),
-    ...[...continueGeneration(), markAs('provisioned')].map(ifUsed),
+    ...[...onAllHosts(continueGeneration()).steps, markAs('provisioned')].map(ifUsed),
     refuse,
   ];
 }

@@ -29,8 +29,8 @@ import { wishesOf, withVersions } from '../install/cluster/planning.ts';
 import {
   type ClusterStep,
   type ClusterWork,
-  onAllHosts,
   type Rollout,
+  type RolloutStep,
   rowsOn,
   WHOLE,
 } from '../install/cluster/rollout.ts';
@@ -47,13 +47,15 @@ export interface NextGeneration extends Pick<Beginning, 'seed' | 'revision'> {
   readonly isComplete?: boolean;
 }
 
+type StepName = 'aim' | 'check' | 'upload' | 'fence' | 'begin';
+
 interface Reseed {
   readonly command: ReseedCommand;
-  /** Those of the nodes that begin the generation. */
+  /** The hosts of the nodes that begin the generation. */
   readonly hosts: readonly Pick<StoredHost, 'hostId' | 'name'>[];
   readonly place: StoredCluster['place'];
   readonly needs: 'all' | 'majority';
-  /** Asked when a step's turn comes, so that earlier steps may have made the seed. */
+  /** Asked by each step, so that earlier steps may have made the seed. */
   readonly next: () => NextGeneration;
   /** Nodes that will be former members, and whose hosts answer. Failing to stop one of them ends nothing. */
   readonly leftOut?: readonly StoredMember[];
@@ -65,42 +67,53 @@ export function nextSeedPath({ parts, cluster }: Pick<ClusterWork, 'parts' | 'cl
 }
 
 /** The steps up to the one that decides, in their order. Only the last two need the seed's file to be final. */
-export function generationSteps({ command, hosts, place, needs, next, leftOut = [] }: Reseed) {
+export function generationSteps({
+  command,
+  hosts,
+  place,
+  needs,
+  next,
+  leftOut = [],
+}: Reseed): Record<StepName, RolloutStep> {
   let order: ReseedOrder | undefined;
   const orderIn = ({ parts, cluster }: Rollout) =>
     (order ??= orderOf(parts.store, cluster.clusterId, { command, nowUnixMs: parts.clock() }));
   return {
     /** Makes the following steps aim at the next generation. Stores nothing. */
-    aim: onAllHosts('none', {
+    aim: {
       title: 'Plan for the next generation',
+      risk: 'none',
       run: (rollout) => aim(rollout, orderIn(rollout), next()),
-    }),
+    },
     check: { ...checkHosts(needs), rows: rowsOn(hosts, 'Connect', 'Check host') },
     /** Changes nothing that a running node uses. */
-    upload: onAllHosts('changesHost', {
+    upload: {
       title: 'Upload the programs and the seed',
+      risk: 'changesHost',
       rows: rowsOn(hosts, 'Upload'),
       run: (rollout) => allHosts(rollout.hosts, (one) => one.upload()),
-    }),
-    fence: onAllHosts('stopsVoter', {
+    },
+    fence: {
       title: 'Store the order, stop the nodes and fence their data',
+      risk: 'stopsVoter',
       rows: rowsOn(hosts, 'Stop node'),
       run: (rollout) => fenceNodes(rollout, orderIn(rollout), leftOut),
-    }),
-    begin: onAllHosts('touchesData', {
+    },
+    begin: {
       title: 'Store and record the next generation',
+      risk: 'touchesData',
       // With the hosts' rows of `startGeneration`, which follows.
       rows: [BEGIN, ...rowsOn(hosts, ...hostStepsOf('present', place))],
       run: (rollout) => beginGeneration(rollout, orderIn(rollout), next()),
-    }),
+    },
   };
 }
 
 /** Follows `begin`. `says`: the preview's lines for three of the steps. */
-export function startGeneration(says: Partial<Record<'setAside' | 'start' | 'serve', string>>): ClusterStep[] {
-  const saying = (line: string | undefined, step: ClusterStep) => (line === undefined ? step : { ...step, says: line });
+export function startGeneration(says: Partial<Record<'setAside' | 'start' | 'serve', string>>): RolloutStep[] {
+  const saying = (line: string | undefined, step: RolloutStep) => (line === undefined ? step : { ...step, says: line });
   return [
-    onAllHosts('none', { title: 'Plan again', run: ({ hosts }) => allHosts(hosts, (one) => one.lookAgain()) }),
+    { title: 'Plan again', risk: 'none', run: ({ hosts }) => allHosts(hosts, (one) => one.lookAgain()) },
     phase.issueCertificates,
     saying(says.setAside, { ...phase.installFiles, risk: 'touchesData' }),
     saying(says.start, phase.startNodes),
@@ -113,7 +126,7 @@ export function startGeneration(says: Partial<Record<'setAside' | 'start' | 'ser
 }
 
 /** What is left of an order that was interrupted after `begin`. Nodes that run in the new generation keep their data. */
-export function continueGeneration(says?: string): ClusterStep[] {
+export function continueGeneration(says?: string): RolloutStep[] {
   return [
     checkHosts('majority'),
     leaveOutEmptied,
@@ -130,12 +143,7 @@ export function markAs(lifecycle: 'provisioning' | 'provisioned'): ClusterStep {
   };
 }
 
-/** After a failure. */
-export function markIncomplete(work: ClusterWork): void {
-  if (work.parts.store.cluster(work.cluster.clusterId).lifecycle === 'provisioning') setLifecycle(work, 'incomplete');
-}
-
-function setLifecycle({ parts: { store }, cluster }: ClusterWork, lifecycle: StoredCluster['lifecycle']): void {
+export function setLifecycle({ parts: { store }, cluster }: ClusterWork, lifecycle: StoredCluster['lifecycle']): void {
   store.putCluster({ ...store.cluster(cluster.clusterId), lifecycle });
 }
 

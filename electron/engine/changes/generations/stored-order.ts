@@ -6,18 +6,18 @@
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { generationOf, type ReseedOrder } from '../../state/store/records.ts';
 import type { ClusterWork } from '../install/cluster/rollout.ts';
+import { REPLACES_DATA } from '../runner/conflicts.ts';
+import { resultOf } from '../runner/outcomes.ts';
 import { runNested } from '../runner/runner.ts';
 import { abandonment } from './abandon.ts';
-import { markIncomplete } from './phases.ts';
 
 /** Part of a plan. */
-export const keepsOrder = { unfinished: 'ends', onFailure: afterFailure } as const;
+export const keepsOrder = { unfinished: 'ends', touches: REPLACES_DATA, onFailure: afterFailure } as const;
 
 /** Abandons the order under the lock of the change that has stored it. Returns the outcome. */
 export async function abandonWithin(work: ClusterWork, order: ReseedOrder): Promise<string> {
   const abandon = { clusterId: work.cluster.clusterId, order, signal: work.run.signal };
-  const outcome = await runNested(work, abandonment, { order: abandon });
-  return typeof outcome === 'string' ? outcome : outcome.outcome;
+  return resultOf(await runNested(work, abandonment, { order: abandon })).detail;
 }
 
 /** Before the generation has begun, the nodes start again on the data that they have. */
@@ -29,6 +29,5 @@ async function afterFailure(work: ClusterWork, error: unknown): Promise<unknown>
     await abandonWithin(work, now.order).catch((err: unknown) =>
       parts.log.warn({ err }, 'the order was not taken back'),
     );
-  markIncomplete(work);
   return error;
 }

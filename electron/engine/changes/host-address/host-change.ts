@@ -20,13 +20,12 @@ import type { ProvisioningParts } from '../install/cluster/rollout.ts';
 import { stepName } from '../install/host/host-apply.ts';
 import { addressFindings } from '../install/plan/address-fitness.ts';
 import { objectionsTo } from '../install/plan/fitness.ts';
-import { handedOn } from '../members/work.ts';
 import { runsOf } from '../runner/admission.ts';
-import type { Accepted, Change, Looking } from '../runner/change.ts';
+import { type Accepted, type Change, handedOn, type Looking, type Work } from '../runner/change.ts';
 import { conflictRefusals, refuseConflict } from '../runner/conflicts.ts';
 import { refuseOutdated } from '../runner/consent.ts';
-import { beginFleetChange, type FleetChange, type FleetWork } from '../runner/fleet-change.ts';
-import { beginChange, midway } from '../runner/runner.ts';
+import { midway } from '../runner/outcomes.ts';
+import { beginChange } from '../runner/runner.ts';
 import { stoppedOnPurpose } from '../runner/stopped-nodes.ts';
 import {
   behindOf,
@@ -99,7 +98,7 @@ export const followHost: Change<FollowOrder, ApplyFacts, ProvisioningParts> = {
 };
 
 /** It reserves no host, because one that is being rebooted may come back at another address. */
-const hostChange: FleetChange<Order, Facts, HostChangeParts> = {
+const hostChange: Change<Order, Facts, HostChangeParts, null> = {
   name: 'hostChange',
   observe,
   plan(order, facts) {
@@ -115,22 +114,26 @@ const hostChange: FleetChange<Order, Facts, HostChangeParts> = {
     return {
       // Earlier releases could not read an operation of a new kind.
       kind: 'hostFix',
-      auditKind: 'hostChange',
+      audit: { kind: 'hostChange' },
+      cluster: null,
+      lock: 'ignore',
       title: titleOf(facts),
       refusals: refusalsOf(facts),
       steps: [
         {
           title: row.step,
+          risk: 'none',
           says: `log in as ${sayLogin(wanted)}, and check by its host key that it is the same machine`,
           rows: [row],
           run: ({ parts, run }) => run.step(row, () => storeHost(parts, order, facts)),
         },
         {
           title: 'Let the clusters follow',
+          risk: 'none',
           says: clusters.filter((one) => !behindOf(facts, one)?.waits).flatMap(sayFollowing),
           run: (work) =>
             beginFollowing(work, order, facts).then(order.onFollowed, (error: unknown) =>
-              Promise.reject(midway(error, { done, wayOn })),
+              Promise.reject(midway(error, done, wayOn)),
             ),
         },
       ],
@@ -156,7 +159,7 @@ export async function beginHostChange(
   const release = await parts.hostChanges.enter();
   try {
     const order = { change, whole, onFollowed, why: whole?.asPart.why ?? null };
-    const { operationId } = await beginFleetChange(parts, hostChange, order);
+    const { operationId } = await beginChange(parts, hostChange, { order, why: order.why });
     const { failure } = await parts.operations.settled(operationId);
     if (failure !== null) throw new FailureError(failure);
     return followed();
@@ -291,7 +294,7 @@ function followOrder(facts: Facts, { clusterId, name }: StoredCluster): FollowOr
 }
 
 async function beginFollowing(
-  { parts, run }: FleetWork<HostChangeParts>,
+  { parts, run }: Work<HostChangeParts, null>,
   { change, whole }: Order,
   facts: Facts,
 ): Promise<Followed> {

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { implement } from '@orpc/server';
 import { maintenanceCalls } from '../../../contract/maintenance.ts';
 import { ownIdentity } from '../../state/computer/identity.ts';
-import { beginFleetChange } from '../runner/fleet-change.ts';
+import { beginChange } from '../runner/runner.ts';
 import { endMaintenance, enterMaintenance, type MaintenanceParts } from './maintenance.ts';
 import { type RebootParts, reboot } from './reboot.ts';
 import { type RebootHostParts, SshRebootHost } from './reboot-host.ts';
@@ -24,8 +24,8 @@ export function rebootParts(parts: Parts): RebootParts {
 
 export function maintenanceHandlers(parts: Parts) {
   return os.router({
-    enter: os.enter.handler(({ input }) => beginFleetChange(parts, enterMaintenance, input)),
-    exit: os.exit.handler(({ input }) => beginFleetChange(parts, endMaintenance, input)),
-    reboot: os.reboot.handler(({ input }) => beginFleetChange(rebootParts(parts), reboot, input)),
+    enter: os.enter.handler(({ input }) => beginChange(parts, enterMaintenance, { order: input, why: input.why })),
+    exit: os.exit.handler(({ input }) => beginChange(parts, endMaintenance, { order: input, why: input.why })),
+    reboot: os.reboot.handler(({ input }) => beginChange(rebootParts(parts), reboot, { order: input, why: input.why })),
   });
 }

@@ -7,10 +7,13 @@ const facts = { host: 'db1', members: [{ nodeId: 'n-1' } as StoredMember] };
 
 it('reserves the host while its maintenance begins or ends', () => {
   expect(enterMaintenance.plan(order, facts)).toMatchObject({
-    hostIds: ['h-1'],
+    touches: { reserves: ['h-1'] },
     steps: [{ title: 'Enter maintenance' }],
   });
-  expect(endMaintenance.plan(order, facts)).toMatchObject({ hostIds: ['h-1'], steps: [{ title: 'End maintenance' }] });
+  expect(endMaintenance.plan(order, facts)).toMatchObject({
+    touches: { reserves: ['h-1'] },
+    steps: [{ title: 'End maintenance' }],
+  });
 });
 
 it('has nothing to do on a host without nodes', () => {

@@ -2,11 +2,10 @@
 import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { Hosts } from '../../hosts/registry/hosts.ts';
 import type { StoredMember } from '../../state/store/records.ts';
-import type { Looking } from '../runner/change.ts';
-import type { FleetChange, FleetContext, FleetStep } from '../runner/fleet-change.ts';
+import { type Change, type Looking, type RunnerContext, type Step, type Work } from '../runner/change.ts';
 import { HostTurns, type TurnParts } from './host-turns.ts';
 
-export type MaintenanceParts = FleetContext & TurnParts & { readonly hosts: Hosts };
+export type MaintenanceParts = RunnerContext & TurnParts & { readonly hosts: Hosts };
 
 interface Order {
   readonly hostId: string;
@@ -23,16 +22,20 @@ function observe({ hosts, store }: Looking<MaintenanceParts>, { hostId }: Order)
   return { host: hosts.get(hostId).name, members: store.listMembersOnHost(hostId) };
 }
 
-export const enterMaintenance: FleetChange<Order & { readonly forMs: number }, Facts, MaintenanceParts> = {
+const onHost = (hostId: string) =>
+  ({ cluster: null, lock: 'ignore', touches: { reserves: [hostId], changes: [] } }) as const;
+
+export const enterMaintenance: Change<Order & { readonly forMs: number }, Facts, MaintenanceParts, null> = {
   name: 'enterMaintenance',
   observe,
   plan({ hostId, forMs, waitMs }, { host, members }) {
-    const about = { kind: 'hostMaintenance', title: `Put ${host} into maintenance`, hostIds: [hostId] } as const;
+    const about = { kind: 'hostMaintenance', title: `Put ${host} into maintenance`, ...onHost(hostId) } as const;
     if (members.length === 0)
       return { ...about, steps: [], outcome: () => `${host} has no node, so it may go down at any time.` };
     const row = { hostId, host, step: 'Enter maintenance' };
-    const enter: FleetStep<MaintenanceParts> = {
+    const enter: Step<Work<MaintenanceParts, null>> = {
       title: row.step,
+      risk: 'changesHost',
       says: `${host}: take the maintenance lock of its clusters for ${formatDuration(forMs)}, and hand leadership over where its node leads`,
       rows: [row],
       async run({ parts, run }) {
@@ -50,14 +53,15 @@ export const enterMaintenance: FleetChange<Order & { readonly forMs: number }, F
   },
 };
 
-export const endMaintenance: FleetChange<Order & { readonly isForced: boolean }, Facts, MaintenanceParts> = {
+export const endMaintenance: Change<Order & { readonly isForced: boolean }, Facts, MaintenanceParts, null> = {
   name: 'endMaintenance',
   observe,
   plan({ hostId, isForced, waitMs }, { host, members }) {
     const row = { hostId, host, step: 'End maintenance' };
     let wasHeld = false;
-    const end: FleetStep<MaintenanceParts> = {
+    const end: Step<Work<MaintenanceParts, null>> = {
       title: row.step,
+      risk: 'changesHost',
       says: `${host}: release the maintenance lock${isForced ? '' : ' once its nodes have caught up'}`,
       rows: [row],
       run: ({ parts, run }) =>
@@ -69,7 +73,7 @@ export const endMaintenance: FleetChange<Order & { readonly isForced: boolean },
     return {
       kind: 'hostMaintenance',
       title: `End the maintenance of ${host}`,
-      hostIds: [hostId],
+      ...onHost(hostId),
       steps: [end],
       outcome: () => (wasHeld ? `The maintenance of ${host} has ended.` : `${host} is not in maintenance.`),
     };

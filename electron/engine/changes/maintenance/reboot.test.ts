@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import type { Identity } from '../../state/computer/identity.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { beginFleetChange } from '../runner/fleet-change.ts';
 import { fleetContext } from '../runner/fleet-under-test.ts';
+import { beginChange } from '../runner/runner.ts';
 import { type RebootHost, type RebootParts, reboot as rebootChange } from './reboot.ts';
 
 const own = { bootId: 'own-boot', machineId: 'own-machine', hostname: 'laptop' };
@@ -59,7 +59,7 @@ function fleet(second: Partial<Identity> & { isOfLab?: boolean; isInMaintenance?
   const reboot = async (names = ['a', 'b', 'c']) => {
     const hostIds = names.map(idOf);
     const order = { hostIds, command: 'upgrade', forMs: 60_000, waitMs: 60_000, allowsDegraded: false, why: null };
-    const { operationId } = await beginFleetChange(parts, rebootChange, order);
+    const { operationId } = await beginChange(parts, rebootChange, { order, why: order.why });
     const { failure, steps } = await parts.operations.settled(operationId);
     if (failure !== null) throw new FailureError(failure);
     return steps.map(({ host, step }) => `${host}: ${step}`);

@@ -3,9 +3,10 @@ import { formatDuration, listed } from '../../../../cluster-node/contract/wordin
 import type { RebootRequest } from '../../../contract/maintenance.ts';
 import { type Identity, isSameInstallation } from '../../state/computer/identity.ts';
 import { FailureError, failureOf, isAbort } from '../../state/failures/failure.ts';
-import type { FleetChange, FleetContext, FleetStep } from '../runner/fleet-change.ts';
+import type { UnfinishedChange } from '../../state/store/records.ts';
+import { sha256 } from '../install/host/look.ts';
+import { type Change, type Looking, type RunnerContext, type Step, type Work } from '../runner/change.ts';
 import type { HostTurns, Waiting } from './host-turns.ts';
-import { type Progress, type ProgressParts, readProgress, storeProgress } from './reboot-progress.ts';
 
 export interface RebootHost {
   readonly hostId: string;
@@ -25,7 +26,7 @@ export interface RebootHost {
   startNodes(): Promise<void>;
 }
 
-export interface RebootParts extends FleetContext, ProgressParts {
+export interface RebootParts extends RunnerContext {
   /** Contacts no host. Throws FailureError `notFound`. */
   readonly hostOf: (hostId: string, signal?: AbortSignal) => RebootHost;
   readonly ownIdentity: () => Identity;
@@ -33,8 +34,12 @@ export interface RebootParts extends FleetContext, ProgressParts {
   readonly pause: (signal: AbortSignal) => Promise<void>;
 }
 
+/** The next patch day must not skip the hosts that a failed run has done. */
+const CONTINUED_WITHIN_MS = 86_400_000;
+
+type Progress = NonNullable<UnfinishedChange['progress']>;
 type HostFacts = Pick<RebootHost, 'hostId' | 'name' | 'isInMaintenance'>;
-type RebootStep = FleetStep<RebootParts>;
+type RebootStep = Step<Work<RebootParts, null>>;
 
 /** What a step on a host works with. */
 interface OnHost extends Waiting {
@@ -42,14 +47,14 @@ interface OnHost extends Waiting {
   readonly host: RebootHost;
 }
 
-export const reboot: FleetChange<RebootRequest, { hosts: HostFacts[]; before: Progress }, RebootParts> = {
+export const reboot: Change<RebootRequest, { hosts: HostFacts[]; before: Progress }, RebootParts, null> = {
   name: 'reboot',
   observe: (parts, order) => ({
     hosts: [...new Set(order.hostIds)].map((hostId) => {
       const { name, isInMaintenance } = parts.hostOf(hostId);
       return { hostId, name, isInMaintenance };
     }),
-    before: readProgress(parts, order),
+    before: progressOf(parts, order),
   }),
   plan(order, { hosts, before }) {
     const done = hosts.filter(({ hostId }) => before[hostId]?.isDone);
@@ -61,16 +66,26 @@ export const reboot: FleetChange<RebootRequest, { hosts: HostFacts[]; before: Pr
     return {
       kind: 'hostReboot',
       title: `Reboot ${hosts.length > 5 ? `${hosts.length} hosts` : namesOf(hosts)}`,
-      hostIds: hosts.map(({ hostId }) => hostId),
+      cluster: null,
+      lock: 'ignore',
+      touches: { reserves: order.hostIds, changes: ['nodes'] },
+      resume: { key: keyOf(order), hosts: progress },
       steps: [
         ...left.filter(({ hostId }) => !(hostId in before)).map((host) => stepsOn(host, order)('Check', check)),
         ...left.flatMap((host, at) => rebootOf(host, order, progress).map((step) => continued(step, left.slice(at)))),
-        { title: 'Forget the progress', run: ({ parts }) => storeProgress(parts, order, {}) },
       ],
       outcome: () => `Rebooted ${namesOf(hosts)}. All nodes there have caught up.${earlier}`,
     };
   },
 };
+
+function progressOf({ store, clock }: Looking<RebootParts>, order: RebootRequest): Progress {
+  const stored = store.getUnfinishedChange(keyOf(order));
+  return stored?.progress && clock() - stored.atUnixMs < CONTINUED_WITHIN_MS ? stored.progress : {};
+}
+
+const keyOf = ({ hostIds, command }: RebootRequest) =>
+  sha256(JSON.stringify([[...new Set(hostIds)].toSorted(), command]));
 
 const namesOf = (hosts: readonly HostFacts[]) => listed(hosts.map(({ name }) => name));
 
@@ -80,6 +95,7 @@ function stepsOn({ hostId, name }: HostFacts, { waitMs }: RebootRequest) {
     const row = { hostId, host: name, step: title };
     return {
       title,
+      risk: 'changesHost',
       says: `${name}: ${title.toLowerCase()}`,
       rows: [row],
       run: ({ parts, run }) =>
@@ -97,7 +113,7 @@ async function check(on: OnHost): Promise<void> {
   await on.host.check();
 }
 
-/** Its steps add to `progress`, and store it. */
+/** Its steps add to `progress`, which the runner stores. */
 function rebootOf(of: HostFacts, order: RebootRequest, progress: Progress): RebootStep[] {
   const { command, forMs, allowsDegraded } = order;
   const step = stepsOn(of, order);
@@ -110,7 +126,8 @@ function rebootOf(of: HostFacts, order: RebootRequest, progress: Progress): Rebo
   };
   const note = (title: string, isDone: boolean): RebootStep => ({
     title,
-    run: ({ parts }) => storeProgress(parts, order, Object.assign(progress, { [of.hostId]: { bootId, isDone } })),
+    risk: 'none',
+    run: () => (progress[of.hostId] = { bootId, isDone }),
   });
   const preparation = [
     step('Enter maintenance', async (on) => {

@@ -9,12 +9,13 @@ import { capture } from '../install/cluster/phases.ts';
 import { type ClusterStep, type ClusterWork, rowsOn, WHOLE } from '../install/cluster/rollout.ts';
 import { HostApply, hostStepsOf, stepName } from '../install/host/host-apply.ts';
 import { requireCatchUp } from '../runner/catch-up.ts';
+import { handedOn } from '../runner/change.ts';
 import { headNow } from '../runner/follow.ts';
 import { enlist } from './enlist.ts';
 import { comingIn, type MembersFacts } from './facts.ts';
 import { newcomerOf, newcomerWish } from './newcomer.ts';
 import { memberIn, reconfigure } from './reconfigure.ts';
-import { handedOn, putMember } from './work.ts';
+import { putMember } from './work.ts';
 
 const TAKE_IN = { ...WHOLE, step: 'Take in as a learner' };
 const PROMOTE = { ...WHOLE, step: 'Make it a voter' };
@@ -23,7 +24,6 @@ export interface Joining
   extends Record<'choose' | 'check' | 'enlist' | 'install' | 'takeIn' | 'start' | 'promote', ClusterStep> {
   /** The new node. Known after `choose`. */
   readonly node: () => StoredMember;
-  readonly needsLock: () => boolean;
 }
 
 /** The steps for the new node. `sequences.ts` puts them in order. */
@@ -39,8 +39,6 @@ export function joining(facts: MembersFacts): Joining {
   const votes = begun?.standing === 'voter';
   return {
     node,
-    // `enlist` takes the lock itself, after it has stored the node, so that the node's host is locked too.
-    needsLock: () => false,
     choose: {
       title: 'Choose the new node',
       risk: 'none',

@@ -20,11 +20,12 @@ import { standDown } from '../generations/stand-down.ts';
 import { goneWish, prove } from '../install/cluster/removal.ts';
 import { type ClusterStep, type ClusterWork, rowsOn, WHOLE } from '../install/cluster/rollout.ts';
 import { HostApply, hostStepsOf } from '../install/host/host-apply.ts';
+import { handedOn } from '../runner/change.ts';
 import { changesSince, consentOutdated, presentFacts } from '../runner/consent.ts';
 import { follow } from '../runner/follow.ts';
 import { type MembersFacts, presentIn } from './facts.ts';
 import { memberIn, reconfigure } from './reconfigure.ts';
-import { clusterNow, handedOn, putMember } from './work.ts';
+import { clusterNow, putMember } from './work.ts';
 
 const HAND_OVERS = 10;
 const REMOVE = { ...WHOLE, step: 'Remove from the cluster' };
@@ -39,7 +40,6 @@ interface Cleaning {
 interface Leaving extends Record<'handOver' | 'remove' | 'clean' | 'forget', ClusterStep> {
   /** Known after `clean`. */
   readonly cleaning: () => Cleaning;
-  readonly checkConsent: (work: ClusterWork, step: ClusterStep) => unknown;
 }
 
 /** The steps for the node that leaves. The host of a replaced node may be dead, which is only reported. */
@@ -50,11 +50,10 @@ export function leaving(facts: MembersFacts, { ifNotCleaned }: { ifNotCleaned: '
   const isOut = member.isLeaving && !member.isAbandoned;
   return {
     cleaning,
-    // Once the node is out of the configuration, the quorum does not depend on it.
-    checkConsent: (work, { risk }) => risk === 'stopsVoter' && checkConsent(work, member),
     handOver: {
       title: 'Hand leadership over',
       risk: 'stopsVoter',
+      checkConsent: (work) => checkConsent(work, member),
       says: `hand leadership over if ${member.name} leads`,
       isDone: isOut,
       run: (work) => refuseNewRival(work, member).then(() => handOver(work, member)),
@@ -62,6 +61,7 @@ export function leaving(facts: MembersFacts, { ifNotCleaned }: { ifNotCleaned: '
     remove: {
       title: REMOVE.step,
       risk: 'stopsVoter',
+      checkConsent: (work) => checkConsent(work, member),
       says: `take ${member.name} out of the configuration`,
       isDone: isOut,
       rows: [REMOVE],

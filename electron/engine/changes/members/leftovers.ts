@@ -10,19 +10,13 @@ import { limitMs } from '../../state/failures/limits.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { shouldServe, startedMembers } from '../install/cluster/phases.ts';
-import { onAllHosts } from '../install/cluster/rollout.ts';
+import { type RolloutStep } from '../install/cluster/rollout.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { followWork } from '../runner/work-watch.ts';
 import { sayFolder } from './consequences.ts';
 import { clean, leave } from './leave.ts';
 import { asOnHost, finishMove, undoMove, wishOf } from './move-folders.ts';
 import { putMember } from './work.ts';
-
-/** The previous engine may have been killed while it was provisioning. Marks these clusters, so that they can be resumed. */
-export function markInterrupted(store: FleetStore): void {
-  for (const cluster of store.listClusters())
-    if (cluster.lifecycle === 'provisioning') store.putCluster({ ...cluster, lifecycle: 'incomplete' });
-}
 
 /** Stores what is no longer wanted: these nodes and the settings that were not applied, or the replacement of certificates. */
 export async function abandonIn(
@@ -38,6 +32,7 @@ export async function abandonIn(
   store.transaction(() => {
     for (const member of store.listMembers(clusterId))
       if (what.includes(member.nodeId)) store.putMember({ ...member, isLeaving: true, isAbandoned: true });
+    store.putUnfinishedChange(clusterId, null);
     const { lastApplied, ...cluster } = store.cluster(clusterId);
     store.putCluster({ ...cluster, ...lastApplied });
   });
@@ -88,13 +83,15 @@ function stepFor({ name, moving, isAbandoned }: StoredMember): HostPlan['steps']
   return { ...step, change: 'update', why };
 }
 
-export const countLeftovers = onAllHosts('none', {
+export const countLeftovers: RolloutStep = {
   title: 'Count the leftovers',
+  risk: 'none',
   run: (rollout) => (rollout.changes += leftoversIn(rollout.parts.store, rollout.cluster.clusterId).length),
-});
+};
 
-export const putMovedDataBack = onAllHosts('touchesData', {
+export const putMovedDataBack: RolloutStep = {
   title: 'Put half moved data back',
+  risk: 'touchesData',
   async run(work) {
     for (const one of work.hosts.filter(({ wish }) => wish.member.moving?.isCopied === false)) {
       const member = await asOnHost(work, one.wish.member);
@@ -105,10 +102,11 @@ export const putMovedDataBack = onAllHosts('touchesData', {
       await one.lookAgain();
     }
   },
-});
+};
 
-export const removeLeftovers = onAllHosts('touchesData', {
+export const removeLeftovers: RolloutStep = {
   title: 'Remove abandoned nodes and old copies',
+  risk: 'touchesData',
   applies: shouldServe,
   async run(work) {
     const { parts, cluster, run } = work;
@@ -129,4 +127,4 @@ export const removeLeftovers = onAllHosts('touchesData', {
       });
     }
   },
-});
+};

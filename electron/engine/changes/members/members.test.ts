@@ -98,9 +98,9 @@ describe('the steps', () => {
   });
 
   it.each([remove(1), replace(1, 9), replace(1, 1)])('check the consent again before a node leaves: %j', (change) => {
-    const { steps, checkConsent } = planOf(change);
+    const { steps } = planOf(change);
     expect(steps.filter(({ risk }) => risk === 'stopsVoter').map(({ title }) => title)).toEqual(leave);
-    expect(checkConsent).toBeDefined();
+    expect(steps.filter(({ checkConsent }) => checkConsent).map(({ title }) => title)).toEqual(leave);
   });
 
   it('are left out of the preview once an earlier run has done them', () => {
@@ -143,8 +143,8 @@ describe('what the operator accepts', () => {
   });
 
   it('is an outage only if the quorum needs the node that moves', () => {
-    expect(planOf(move('/srv')).consent?.outage).toBe(false);
-    expect(planOf(move('/srv'), { voters: 3, change: { 3: down } }).consent?.outage).toBe(true);
+    expect(planOf(move('/srv')).consent).toMatchObject({ outage: false });
+    expect(planOf(move('/srv'), { voters: 3, change: { 3: down } }).consent).toMatchObject({ outage: true });
   });
 });
 
@@ -194,8 +194,8 @@ describe('a change is refused', () => {
 
   it("without the authority's key, except for a move", () => {
     const missingKey = new FailureError({ kind: 'noAuthorityKey', message: 'No key.', nextStep: 'Import it.' });
-    expect(planOf(remove(1), undefined, { missingKey }).obstacle).toBe(missingKey);
-    expect(planOf(move('/srv'), undefined, { missingKey }).obstacle).toBeNull();
+    expect(planOf(remove(1), undefined, { missingKey }).refusals).toEqual([missingKey]);
+    expect(planOf(move('/srv'), undefined, { missingKey }).refusals).toEqual([]);
   });
 });
 
@@ -249,7 +249,7 @@ describe('the preview', () => {
 
   it('names the nodes that the quorum lacks, and offers no outage instead', () => {
     expect(refusalsOf(remove(2), degraded)).toContain('needed: node-3 is not working now');
-    expect(planOf(remove(2), degraded).consent?.outage).toBe(false);
+    expect(planOf(remove(2), degraded).consent).toMatchObject({ outage: false });
   });
 
   it.each([

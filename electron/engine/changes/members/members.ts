@@ -12,7 +12,7 @@ import { beginChange } from '../runner/runner.ts';
 import { consequencesOf } from './consequences.ts';
 import { type MembersFacts, type MembersOrder, observeMembers } from './facts.ts';
 import { moving } from './move.ts';
-import { adding, removing, replacing } from './sequences.ts';
+import { adding, remedyFor, removing, replacing } from './sequences.ts';
 import { readRecord, type Sequence } from './work.ts';
 
 export const membersChanges = {
@@ -26,30 +26,36 @@ function changeOf(
   name: string,
   sequenceOf: (facts: MembersFacts) => Sequence,
 ): Change<MembersOrder, MembersFacts, ProvisioningParts> {
-  return { name, observe: observeMembers, plan: (_, facts) => planOf(facts, sequenceOf(facts)) };
+  return {
+    name,
+    refusesConflicts: true,
+    observe: observeMembers,
+    plan: (_, facts) => planOf(facts, sequenceOf(facts)),
+  };
 }
 
 function planOf(facts: MembersFacts, sequence: Sequence): Plan<ProvisioningParts> {
   const { change, cluster, member, behind, missingKey } = facts;
   const { title, refusals, warnings, consent } = consequencesOf(facts);
+  // A move issues no certificate.
+  const ofKey = missingKey === null || change.kind === 'move' ? [] : [missingKey];
   const deleted = change.kind === 'move' ? null : member;
   return {
     kind: 'membersChange',
     title,
     cluster,
     nodeId: member?.nodeId ?? null,
-    previewsConflicts: true,
+    resume: { order: remedyFor(facts) },
     // If another console has changed the cluster, all other refusals may rest on outdated knowledge.
-    ...(behind === null ? { refusals } : { refusals: [behind], unfinished: 'judged' }),
+    ...(behind === null ? { refusals: [...refusals, ...ofKey] } : { refusals: [behind], unfinished: 'judged' }),
     warnings,
     consent,
     confirms: deleted && {
       name: deleted.name,
       refusal: `${deleted.name} would be deleted with its data, and its name was not typed to confirm that.`,
     },
-    // A move issues no certificate.
-    obstacle: change.kind === 'move' ? null : missingKey,
-    lock: 'majority',
+    // `enlist` takes the lock after it has stored the new node, so that the node's host is locked too.
+    lock: 'hostId' in change ? 'byStep' : 'majority',
     ...sequence,
     steps: [readRecord, ...sequence.steps],
   };
@@ -62,8 +68,8 @@ export async function previewMembers(
   askedBy?: string,
 ): Promise<MembersPreview> {
   const { facts, plan } = await planChange(parts, membersChanges[order.kind], { order, askedBy });
-  const { quorums, survival, stopsWrites } = consequencesOf(facts);
-  return { ...previewOfPlan(plan), ...(survival.length > 0 && { survival }), quorums, stopsWrites };
+  const { quorums, survival, stopsWrites, consent } = consequencesOf(facts);
+  return { ...previewOfPlan(plan), ...(survival.length > 0 && { survival }), quorums, stopsWrites, consent };
 }
 
 export type MembersRequest = Accepted & { readonly change: MembersChange };

@@ -16,13 +16,16 @@ import { type ClusterWork, rowsOn } from '../install/cluster/rollout.ts';
 import { agentReady } from '../install/host/agent-ready.ts';
 import { HostApply, hostStepsOf, stepName } from '../install/host/host-apply.ts';
 import { requireCatchUp } from '../runner/catch-up.ts';
+import { handedOn } from '../runner/change.ts';
 import { consentOf } from '../runner/consent.ts';
 import { headNow } from '../runner/follow.ts';
+import { midway } from '../runner/outcomes.ts';
 import { checkStop } from '../runner/stop-voter.ts';
 import { type MembersFacts, presentIn } from './facts.ts';
 import { handOver } from './leave.ts';
 import { checkMove, copyData, finishMove, MOVE_STEPS, type Move, wishOf } from './move-folders.ts';
-import { checkServing, handedOn, putMember, type Sequence } from './work.ts';
+import { remedyFor } from './sequences.ts';
+import { checkServing, putMember, type Sequence } from './work.ts';
 
 const STOP = 'Stop node';
 const CATCH_UP = 'Catch up';
@@ -113,16 +116,13 @@ export function moving(facts: MembersFacts): Sequence {
       },
       checkServing(() => member),
     ],
-    wayOn({ parts }, error) {
+    onFailure(work, error, done) {
+      if (isStored && !isTouched) putMember(work, member);
       // Copying again would not help.
       const refusesData = error instanceof FailureError && error.failure.exitReason === 'dataRefused';
-      if (!isTouched || refusesData || !parts.store.getMember(nodeId)?.moving) return null;
-      const remedy = { kind: 'moveNode', cluster: cluster.name, node: name, folder: to ?? undefined } as const;
-      return advice('To continue where it stopped, move the node again with the same folder.', remedy);
-    },
-    onFailure(work, error) {
-      if (isStored && !isTouched) putMember(work, member);
-      return error;
+      if (!isTouched || refusesData || !work.parts.store.getMember(nodeId)?.moving) return error;
+      const again = 'To continue where it stopped, move the node again with the same folder.';
+      return midway(error, done, advice(again, remedyFor(facts)));
     },
     outcome: () => `${name} on ${host.name} has caught up on ${move().folders.new}; the old copy is deleted.`,
   };

@@ -1,7 +1,9 @@
 /** The steps that add, remove and replace a node, in their order. */
-import { FailureError } from '../../state/failures/failure.ts';
+import type { Remedy } from '../../../contract/remedies.ts';
+import { failureOf } from '../../state/failures/failure.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { ClusterStep, ClusterWork } from '../install/cluster/rollout.ts';
+import { midway } from '../runner/outcomes.ts';
 import { checkInPlace } from './check-in-place.ts';
 import { isInPlace, isOfLast } from './consequences.ts';
 import { type MembersFacts, presentIn } from './facts.ts';
@@ -9,12 +11,18 @@ import { type Joining, joining } from './join.ts';
 import { leaving, removeAgain } from './leave.ts';
 import { checkServing, type Sequence, sayTolerance } from './work.ts';
 
+/** The command that gives this order. */
+export function remedyFor({ change, cluster, member, begun, hosts }: MembersFacts): Remedy {
+  const folder = ('dataFolder' in change && (change.dataFolder ?? begun?.dataFolder)) || undefined;
+  const host = hosts.coming ?? undefined;
+  return { kind: `${change.kind}Node`, cluster: cluster.name, node: member?.name, host, folder };
+}
+
 export function adding(facts: MembersFacts): Sequence {
   const come = joining(facts);
   return {
-    needsLock: come.needsLock,
     steps: [...asLearner(come), come.promote, checkServing(come.node)],
-    wayOn: (work) => goOnJoining(work, come),
+    onFailure: (work, error, done) => (done ? midway(error, done, goOnJoining(work, come)) : error),
     outcome: async (work) => `${come.node().name} on ${facts.hosts.coming} votes. ${await sayTolerance(work)}`,
   };
 }
@@ -24,10 +32,9 @@ export function removing(facts: MembersFacts): Sequence {
   const { cluster } = facts;
   const go = leaving(facts, { ifNotCleaned: 'fail' });
   return {
-    checkConsent: go.checkConsent,
     steps: [go.handOver, go.remove, checkServing(), go.clean, go.forget],
-    wayOn: (_, error) =>
-      error instanceof FailureError && error.failure.kind === 'notCleaned' ? null : removeAgain(cluster, member),
+    onFailure: (_, error, done) =>
+      failureOf(error).kind === 'notCleaned' ? error : midway(error, done, removeAgain(cluster, member)),
     outcome: async (work) =>
       `${member.name} is out of ${cluster.name} and gone from ${host.name}.${go.cleaning().proof} ${await sayTolerance(work)}`,
   };
@@ -44,8 +51,6 @@ function replacingElsewhere(facts: MembersFacts): Sequence {
   const go = leaving(facts, { ifNotCleaned: 'report' });
   const promote = { ...come.promote, says: 'make the new one a voter' };
   return {
-    needsLock: come.needsLock,
-    checkConsent: go.checkConsent,
     steps: [
       ...asLearner(come),
       ...(isOfLast(facts) ? [promote, go.handOver, go.remove] : [go.handOver, go.remove, promote]),
@@ -53,7 +58,7 @@ function replacingElsewhere(facts: MembersFacts): Sequence {
       go.clean,
       go.forget,
     ],
-    wayOn: (work) => goOnJoining(work, come),
+    onFailure: (work, error, done) => (done ? midway(error, done, goOnJoining(work, come)) : error),
     async outcome(work) {
       const { proof, left } = go.cleaning();
       const votes = `${come.node().name} on ${facts.hosts.coming} votes in place of ${member.name}.`;
@@ -74,8 +79,6 @@ function replacingInPlace(facts: MembersFacts): Sequence {
   const oneLess = (data: string) =>
     `${member.name} is out of ${cluster}${data}. Until ${come.node().name} votes, the cluster has one voter less.`;
   return {
-    needsLock: come.needsLock,
-    checkConsent: go.checkConsent,
     steps: [
       come.choose,
       checkInPlace(host, member, come.node),
@@ -85,6 +88,7 @@ function replacingInPlace(facts: MembersFacts): Sequence {
       {
         ...go.clean,
         says: `${host.name}: stop ${member.name} and delete it with its data`,
+        isDone: come.takeIn.isDone === true,
         done: () => oneLess(go.cleaning().left === null ? ' and its data are deleted' : ''),
       },
       come.check,
@@ -95,14 +99,8 @@ function replacingInPlace(facts: MembersFacts): Sequence {
       checkServing(come.node),
       go.forget,
     ],
-    wayOn: () =>
-      advice(`Replace ${member.name} again to continue.`, {
-        kind: 'replaceNode',
-        cluster,
-        node: member.name,
-        host: host.name,
-        folder: come.node().dataFolder ?? undefined,
-      }),
+    onFailure: (_, error, done) =>
+      midway(error, done, advice(`Replace ${member.name} again to continue.`, remedyFor(facts))),
     async outcome(work) {
       const votes = `${come.node().name} votes in place of ${member.name}, on the same host ${host.name}.`;
       return [votes, await sayTolerance(work), go.cleaning().left ?? []].flat().join(' ');

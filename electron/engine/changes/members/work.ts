@@ -13,20 +13,7 @@ import { follow } from '../runner/follow.ts';
 export type NamedHost = Pick<StoredHost, 'hostId' | 'name'>;
 
 /** The part of a plan that differs between the kinds of changes. */
-export type Sequence = Pick<
-  Plan<ProvisioningParts>,
-  'steps' | 'needsLock' | 'checkConsent' | 'outcome' | 'wayOn' | 'onFailure'
->;
-
-/** A value that one step finds for later ones. Reading it earlier throws Error. */
-export function handedOn<T>(): [get: () => T, set: (value: T) => void] {
-  let found: { value: T } | undefined;
-  const get = () => {
-    if (found === undefined) throw new Error('the step that finds this has not run');
-    return found.value;
-  };
-  return [get, (value) => void (found = { value })];
-}
+export type Sequence = Pick<Plan<ProvisioningParts>, 'steps' | 'outcome' | 'onFailure'>;
 
 export const readRecord: ClusterStep = {
   title: "Read the cluster's record",

@@ -181,12 +181,14 @@ export class Claim implements Lock {
   }
 
   /** Records the failure where possible, then releases the lock. Never throws. */
-  async fail(reason: string): Promise<void> {
+  async fail(reason: string, isStopped = false): Promise<void> {
     const { log } = this.#parts;
     if (this.#state === 'free') return;
     try {
       const signal = AbortSignal.timeout(limitMs.parting);
-      if (this.#state === 'recorded' && this.loss === null) await this.#write('failed', reason, signal);
+      // A stopped operation is unfinished, like that of a killed console.
+      const result = isStopped ? 'inProgress' : 'failed';
+      if (this.#state === 'recorded' && this.loss === null) await this.#write(result, reason, signal);
     } catch (error) {
       log.warn({ err: error }, 'failure of the operation not recorded');
     }

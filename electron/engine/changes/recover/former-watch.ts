@@ -10,7 +10,7 @@ import { failureOf } from '../../state/failures/failure.ts';
 import { generationOf, type StoredCluster } from '../../state/store/records.ts';
 import { isOutdated, type Outdated, standDown } from '../generations/stand-down.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
-import { conflictOf } from '../runner/conflicts.ts';
+import { conflictOf, isConflict } from '../runner/conflicts.ts';
 
 const AGAIN_AFTER_MS = 10_000;
 const ignore = () => undefined;
@@ -82,7 +82,7 @@ export class FormerWatch {
     if (!isOutdated(outdated, nodes.observations.node(member.nodeId)?.sample ?? null)) return false;
     // An operation may be giving this node its new data, or removing it.
     const conflictsWith = ({ nodeId }: Operation) => member.former === undefined || nodeId === member.nodeId;
-    return conflictOf(operations, { cluster, conflictsWith }) === null;
+    return !operations.running().some((other) => isConflict({ cluster }, other) && conflictsWith(other));
   }
 
   async #standDown(outdated: Outdated): Promise<void> {

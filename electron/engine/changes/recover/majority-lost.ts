@@ -9,6 +9,7 @@ import { type Advice, advice, asNextStep } from '../../state/failures/pure/advic
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import type { ClusterWork } from '../install/cluster/rollout.ts';
 import type { ClusterContext } from '../install/host/context.ts';
+import { lookAgain } from '../runner/data-consent.ts';
 import { askPorts } from './ask-ports.ts';
 
 /** A host that takes longer is still seen at its client port. */
@@ -35,24 +36,11 @@ export async function refuseReturned(
   });
 }
 
-/** `change`: what is different from the preview, as a clause. */
-export function outdated(cluster: string, change: string): FailureError {
-  const message = `The recovery of ${cluster} is not the one that was accepted: ${change}. No data was touched.`;
-  return new FailureError({ kind: 'consentOutdated', message, ...asNextStep(lookAgain(cluster)) });
-}
-
 export const abandonRecovery = (cluster: string): Advice =>
   advice('Abandon the recovery, which keeps all writes. If there is no quorum then, recover again.', {
     kind: 'abandonChange',
     cluster,
   });
-
-export const lookAgain = (cluster: string): Advice =>
-  advice(
-    'See whether the cluster serves again. If not, look at the account of the loss again.',
-    { kind: 'showStatus', cluster },
-    { kind: 'recoverCluster', cluster },
-  );
 
 async function signsOfLife(
   parts: ClusterContext,

@@ -3,7 +3,7 @@ import { recoveryCalls } from '../../../contract/recovery.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
 import { planChange } from '../runner/admission.ts';
 import { refuseConflict } from '../runner/conflicts.ts';
-import { beginSlowChange } from '../runner/slow-change.ts';
+import { beginChange } from '../runner/runner.ts';
 import { previewOf, recovery } from './recovery.ts';
 
 const os = implement(recoveryCalls);
@@ -14,8 +14,8 @@ export function recoveryHandlers(parts: ProvisioningParts) {
       refuseConflict(parts.operations, { cluster: parts.store.cluster(input.clusterId) });
       return previewOf((await planChange(parts, recovery, { order: { ...input, signal } })).facts);
     }),
-    run: os.run.handler(({ input: { clusterId, without, confirmName, why, ...agreed } }) =>
-      beginSlowChange(parts, recovery, { order: { clusterId, without, agreed }, confirmName, why }),
+    run: os.run.handler(({ input: { clusterId, without, confirmName, why, consent, ...agreed } }) =>
+      beginChange(parts, recovery, { order: { clusterId, without, agreed }, confirmName, why, consent }),
     ),
   });
 }

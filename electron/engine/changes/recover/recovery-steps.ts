@@ -28,21 +28,21 @@ import { withVersions } from '../install/cluster/planning.ts';
 import {
   type ClusterStep,
   type ClusterWork,
-  openRollout,
+  onAllHosts,
   type ProvisioningParts,
   type Rollout,
-  rolloutOf,
+  type RolloutStep,
   WHOLE,
 } from '../install/cluster/rollout.ts';
 import { stepName } from '../install/host/host-apply.ts';
 import { LEASES_END } from '../install/plan/lease-words.ts';
-import type { Plan } from '../runner/change.ts';
+import { handedOn, type Plan } from '../runner/change.ts';
+import { outdated, recoveryChangedSince } from '../runner/data-consent.ts';
 import { accountOf, inShort } from './account.ts';
-import { changedSince, consentOf } from './consent.ts';
+import { consentOf } from './consent.ts';
 import type { RecoveryFacts } from './facts.ts';
 import type { FoundNode } from './find-disks.ts';
 import { sayKeptAccess } from './kept-access.ts';
-import { outdated } from './majority-lost.ts';
 import { findRemains, type Remains, rescuePath } from './remains.ts';
 
 const READ_AGAIN = { ...WHOLE, step: 'Read the disks again' };
@@ -63,8 +63,8 @@ export function beginningSteps(
   const nodeIds = survivors.map(({ member }) => member.nodeId);
   let next: NextGeneration = { nodeIds, seed: NO_SEED, revision: 0 };
   let isAllSaved = true;
-  let remains: Remains = facts;
-  let kept = '';
+  const [remains, setRemains] = handedOn<Remains>();
+  const [kept, setKept] = handedOn<string>();
   const { aim, check, upload, fence, begin } = generationSteps({
     command: { kind: 'recover', without: [...facts.without] },
     hosts: survivors.map(({ member, host }) => ({ hostId: member.hostId, name: host })),
@@ -77,10 +77,9 @@ export function beginningSteps(
     title: 'Save what only a running node has',
     risk: 'none',
     says: `Save the state of ${member.name}, whose memory has more than the disks.`,
-    run: async (work) => (isAllSaved = await rescueMemory(work, member, acceptLoss)),
+    run: async (work) => (isAllSaved = await rescueMemory({ ...work, cluster }, member, acceptLoss)),
   });
-  const steps: ClusterStep[] = [
-    workOn(survivors),
+  const { steps, rollout } = workOn(survivors, [
     aim,
     check,
     upload,
@@ -90,16 +89,18 @@ export function beginningSteps(
       title: 'Read the disks again',
       rows: [READ_AGAIN],
       risk: 'none',
-      run: async (work) => (remains = await readAgain(work, facts, isAllSaved)),
+      run: async (work) => setRemains(await readAgain(work, facts, isAllSaved)),
     },
     {
       title: 'Make the seed from the disks',
       rows: [BUILD],
       risk: 'none',
       async run(work) {
-        const salvaged = await buildSeed(work, remains);
-        next = { nodeIds, isComplete: remains.plan.isComplete, ...seedOf(salvaged, facts) };
-        kept = ` It has ${counted(salvaged.keys, 'key')} as of revision ${salvaged.revision}, and goes on from revision ${next.revision}.`;
+        const salvaged = await buildSeed(work, remains());
+        next = { nodeIds, isComplete: remains().plan.isComplete, ...seedOf(salvaged, facts) };
+        setKept(
+          ` It has ${counted(salvaged.keys, 'key')} as of revision ${salvaged.revision}, and goes on from revision ${next.revision}.`,
+        );
       },
     },
     begin,
@@ -109,17 +110,15 @@ export function beginningSteps(
       serve: `The revision rises by ${USUAL_REVISION_BUMP.toLocaleString('en-US')}, so that watchers read again. ${facts.plan.isComplete ? 'Leases begin their time again.' : LEASES_END}`,
     }),
     ...lastSteps(generationOf(cluster)),
-  ];
-  return { steps, outcome: (work) => outcomeOf(rolloutOf(work), kept) };
+  ]);
+  return { steps, outcome: () => outcomeOf(rollout(), kept()) };
 }
 
 export function continuingSteps({ cluster, nodes }: RecoveryFacts, survivors: readonly FoundNode[]): Steps {
   const members = nodes.filter(({ member }) => !member.isLeaving);
   const says = `Set the old data aside and start ${namesOf(survivors)} with the recovered data, where that is not done yet.`;
-  return {
-    steps: [workOn(members), ...continueGeneration(says), ...lastSteps(generationOf(cluster) - 1)],
-    outcome: (work) => outcomeOf(rolloutOf(work), ''),
-  };
+  const { steps, rollout } = workOn(members, [...continueGeneration(says), ...lastSteps(generationOf(cluster) - 1)]);
+  return { steps, outcome: () => outcomeOf(rollout(), '') };
 }
 
 function namesOf(nodes: readonly FoundNode[]): string {
@@ -131,13 +130,9 @@ function mayRun({ member: { former }, trouble }: FoundNode): boolean {
   return trouble?.kind !== 'away' && !former?.hasStoodDown && !former?.isRival;
 }
 
-function workOn(survivors: readonly FoundNode[]): ClusterStep {
+function workOn(survivors: readonly FoundNode[], steps: readonly RolloutStep[]) {
   const members = survivors.map(({ member }) => member);
-  return {
-    title: 'Plan for the nodes that go on',
-    risk: 'none',
-    run: (work) => openRollout(work, { cluster: withVersions(work.parts, work.cluster), members }),
-  };
+  return onAllHosts(steps, ({ parts, cluster }) => ({ cluster: withVersions(parts, cluster), members }));
 }
 
 /** `replaced`: the number of the generation that was recovered from. */
@@ -199,8 +194,8 @@ async function readAgain(
     };
     const accepted = consentOf(before, false);
     // Hosts that could not be read were not asked again.
-    const change = changedSince(accepted, { ...consentOf(now, false), away: accepted.away }, String);
-    if (isAllSaved && change !== null) throw outdated(before.cluster.name, change);
+    const change = recoveryChangedSince(accepted, { ...consentOf(now, false), away: accepted.away }, String);
+    if (isAllSaved && change !== null) throw outdated('recovery', before.cluster.name, change);
     return { state: 'succeeded', detail: inShort(accountOf(now)), remains: now };
   });
   return remains;

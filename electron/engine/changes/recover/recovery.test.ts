@@ -5,8 +5,11 @@ import type { RecoveryOrder } from '../../../contract/recovery.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { type Change, NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
 import { type StoredCluster } from '../../state/store/records.ts';
+import { ScriptedCluster } from '../actions/cluster-under-test.ts';
 import type { ClusterWork } from '../install/cluster/rollout.ts';
 import { planSalvage } from '../install/plan/salvage-plan.ts';
+import { REPLACES_DATA } from '../runner/conflicts.ts';
+import { callFailure } from '../runner/fleet-under-test.ts';
 import type { RecoveryFacts } from './facts.ts';
 import { factsOf, said } from './facts-under-test.ts';
 import type { FoundNode } from './find-disks.ts';
@@ -216,16 +219,18 @@ describe('the plan of a recovery', () => {
       },
       facts,
     );
-  const obstacleOf = (...given: Parameters<typeof planOf>) => planOf(...given).obstacle?.failure.kind ?? null;
+  const obstacleOf = (...given: Parameters<typeof planOf>) =>
+    callFailure(planOf(...given), given[1]?.consent)?.kind ?? null;
   const riskyIn = (facts: RecoveryFacts) =>
-    planOf(facts).steps.flatMap(({ risk, title }) => (risk === 'stopsVoter' || risk === 'touchesData' ? title : []));
+    planOf(facts).steps.flatMap(({ checkConsent, title }) => (checkConsent ? title : []));
 
   it('asks for the name, locks the survivors, and ends the stored order', () => {
     expect(planOf(alone)).toMatchObject({
-      obstacle: null,
+      refusals: [],
       confirms: { name: 'orders' },
       lock: { nodeIds: [nodeIdOf(1)] },
       unfinished: 'ends',
+      touches: REPLACES_DATA,
     });
   });
 
@@ -244,18 +249,18 @@ describe('the plan of a recovery', () => {
     const agreed = { consent: previewOf(alone).consent, acceptLoss: true };
     const less = factsOf([{ chosen: [{ from: 1, upTo: 50 }] }, null, null]);
     expect([obstacleOf(alone, agreed), obstacleOf(less, agreed)]).toEqual([null, 'consentOutdated']);
+    expect(obstacleOf(factsOf([{ chosen: [] }, null, null]), { consent: agreed.consent })).toBe('consentOutdated');
   });
 
   it('stops if a lost host answers again, even if its node is left out', () => {
     const back = { ...factsOf([{}, {}, null]), without: [nodeIdOf(2)] };
-    const { obstacle } = planOf(back, { consent: previewOf(alone).consent });
-    expect(obstacle?.failure.message).toContain('db2 answers again');
+    expect(callFailure(planOf(back), previewOf(alone).consent)?.message).toContain('host-2 answers again');
   });
 
   it('is admitted with the name and the lock of the survivors, before the disks are read', () => {
     const parts = { store: { cluster: () => alone.cluster } } as unknown as ClusterWork['parts'];
     const agreed = { survivors: [nodeIdOf(1)], acceptLoss: false };
-    expect(recovery.outline(parts, { clusterId: 'c-00000001', without: [], agreed })).toMatchObject({
+    expect(recovery.planLater?.outline(parts, { clusterId: 'c-00000001', without: [], agreed })).toMatchObject({
       confirms: { name: 'orders' },
       lock: { nodeIds: agreed.survivors },
       steps: [{ title: expect.stringContaining('CA key') }],
@@ -274,14 +279,14 @@ describe('the plan of a recovery', () => {
 
   it('has lost its consent when the cluster has a quorum again', async () => {
     const facts = factsOf([{}, {}, {}]);
-    const { checkConsent, steps } = planOf(facts);
+    const { checkConsent } = planOf(facts).steps.find((step) => step.checkConsent)!;
     const check = (status: RecoveryFacts['status']) => {
       const keysOf = () => ({ consoleTls: () => Promise.resolve({}) });
       const parts = { store: { cluster: () => facts.cluster }, nodes: { status: () => status }, keysOf };
       const work = { parts, cluster: facts.cluster, run: { signal: new AbortController().signal } };
-      return Promise.all(steps.slice(0, 1).map((step) => checkConsent?.(work as unknown as ClusterWork, step)));
+      return checkConsent?.(work as unknown as ClusterWork);
     };
-    await expect(check(facts.status)).resolves.toEqual([undefined]);
+    await expect(check(facts.status)).resolves.toBeUndefined();
     await expect(check(clusterStatusOf(observedExample({ voters: 3 })))).rejects.toMatchObject({
       failure: { kind: 'consentOutdated' },
     });
@@ -296,8 +301,8 @@ describe('the plan of a recovery', () => {
     const keysOf = () => ({ consoleTls: () => Promise.reject(new Error('no certificate')) });
     const parts = { store: { cluster: () => cluster }, nodes: { status: () => status }, port: { read }, keysOf };
     const work = { parts, cluster, run: { signal: new AbortController().signal } } as unknown as ClusterWork;
-    const { checkConsent, steps } = planOf(alone);
-    await expect(checkConsent?.(work, steps[0]!)).rejects.toThrow('no certificate');
+    const { checkConsent } = planOf(alone).steps.find((step) => step.checkConsent)!;
+    await expect(checkConsent?.(work)).rejects.toThrow('no certificate');
     expect(asked).toEqual(['h-00000002', 'h-00000003']);
   });
 
@@ -313,9 +318,22 @@ describe('the plan of a recovery', () => {
   it('goes on without that memory only if the loss is accepted', async () => {
     const step: ClusterWork['run']['step'] = (_, action) => action({ progress: () => undefined });
     const parts = { hosts: { get: () => ({}) }, ways: { asConsole: () => Promise.reject(new Error('no answer')) } };
-    const work = { parts, run: { step, signal: new AbortController().signal } } as unknown as ClusterWork;
+    const hosts = {
+      resources: {},
+      store: { listMembers: () => [] },
+      seeds: { of: () => null },
+      keysOf: () => ({ dir: '/nonexistent', known: () => null }),
+      nodes: new ScriptedCluster({ voters: 3 }),
+    };
+    const work = {
+      parts: { ...parts, ...hosts },
+      cluster: alone.cluster,
+      claim: {},
+      run: { step, signal: new AbortController().signal },
+    } as unknown as ClusterWork;
     const save = async (acceptLoss: boolean) => {
       const { steps } = planOf({ ...alone, toRescue: alone.nodes[0]?.member ?? null }, { acceptLoss });
+      await steps[0]?.run(work);
       return steps.find(({ title }) => title.startsWith('Save'))?.run(work);
     };
     await expect(save(false)).rejects.toMatchObject({ failure: { kind: 'lossNotAccepted' } });

@@ -8,16 +8,17 @@ import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import { abandonWithin, keepsOrder } from '../generations/stored-order.ts';
 import type { ClusterStep, ClusterWork, ProvisioningParts } from '../install/cluster/rollout.ts';
 import { previewOfPlan, refusedBy } from '../runner/admission.ts';
-import type { SlowChange } from '../runner/slow-change.ts';
+import type { Change } from '../runner/change.ts';
+import { lookAgain } from '../runner/data-consent.ts';
 import { accountOf } from './account.ts';
-import { changedSince, consentOf } from './consent.ts';
+import { consentOf } from './consent.ts';
 import { findFacts, type RecoveryFacts } from './facts.ts';
-import { lookAgain, outdated, refuseReturned } from './majority-lost.ts';
+import { refuseReturned } from './majority-lost.ts';
 import { beginningSteps, continuingSteps } from './recovery-steps.ts';
 import { sayOvertaken } from './unfinished.ts';
 import { type Verdict, verdictOf } from './verdict.ts';
 
-type Agreed = Pick<RecoveryOrder, 'survivors' | 'acceptLoss' | 'consent'>;
+type Agreed = Pick<RecoveryOrder, 'survivors' | 'acceptLoss'>;
 
 interface Order extends RecoveryWish {
   /** Missing: a preview. */
@@ -26,17 +27,19 @@ interface Order extends RecoveryWish {
   readonly signal?: AbortSignal | undefined;
 }
 
-export const recovery: SlowChange<Order, RecoveryFacts, ProvisioningParts> = {
+export const recovery: Change<Order, RecoveryFacts, ProvisioningParts> = {
   name: 'recover',
-  outline: ({ store }, { clusterId, agreed }) => ({
-    ...headOf(store.cluster(clusterId), agreed?.survivors ?? []),
-    steps: [refuseWithoutKey],
-  }),
-  row: {
-    step: 'Read the disks',
-    detail({ nodes }) {
-      const read = nodes.filter(({ disks }) => disks.length > 0).map(({ member }) => member.name);
-      return read.length === 0 ? 'none has data' : `of ${listed(read)}`;
+  planLater: {
+    outline: ({ store }, { clusterId, agreed }) => ({
+      ...headOf(store.cluster(clusterId), agreed?.survivors ?? []),
+      steps: [refuseWithoutKey],
+    }),
+    row: {
+      step: 'Read the disks',
+      detail({ nodes }) {
+        const read = nodes.filter(({ disks }) => disks.length > 0).map(({ member }) => member.name);
+        return read.length === 0 ? 'none has data' : `of ${listed(read)}`;
+      },
     },
   },
   observe(parts, { clusterId, without, agreed, signal = new AbortController().signal }, work) {
@@ -54,17 +57,24 @@ export const recovery: SlowChange<Order, RecoveryFacts, ProvisioningParts> = {
       .filter(({ trouble, member }) => trouble?.kind === 'away' && (member.isLeaving || !continues))
       .map(({ member }) => member);
     const acceptLoss = agreed?.acceptLoss === true;
+    const { steps, outcome } = continues
+      ? continuingSteps(facts, survivors)
+      : beginningSteps(facts, { survivors, acceptLoss });
+    const checkConsent = (work: ClusterWork) => refuseReturned(work, lost);
+    const notAgreed = agreed && refusals.length === 0 ? whatIsNotAgreed(facts, verdict, agreed) : null;
     return {
       ...headOf(
         facts.cluster,
         survivors.map(({ member }) => member.nodeId),
       ),
       ...(continues && { title: `Finish the recovery of ${facts.cluster.name}` }),
-      refusals,
+      refusals: notAgreed ? [notAgreed] : refusals,
       warnings,
-      obstacle: agreed ? whatIsNotAgreed(facts, verdict, agreed) : null,
-      ...(continues ? continuingSteps(facts, survivors) : beginningSteps(facts, { survivors, acceptLoss })),
-      checkConsent: (work) => refuseReturned(work, lost),
+      consent: consentOf(facts, continues),
+      steps: steps.map((step) =>
+        ['stopsVoter', 'touchesData'].includes(step.risk) ? { ...step, checkConsent } : step,
+      ),
+      outcome,
       onFailure: async (work, error) => abandonIfReturned(work, await keepsOrder.onFailure(work, error)),
     };
   },
@@ -91,7 +101,7 @@ function headOf(cluster: StoredCluster, survivors: readonly string[]) {
     cluster,
     confirms: { name, refusal: `Recovering ${name} may lose acknowledged writes; its name was not repeated.` },
     lock: { nodeIds: survivors },
-    unfinished: keepsOrder.unfinished,
+    ...keepsOrder,
   } as const;
 }
 
@@ -112,8 +122,8 @@ const refuseWithoutKey: ClusterStep = {
 /** null: it is the recovery that the operator has accepted. */
 function whatIsNotAgreed(
   facts: RecoveryFacts,
-  { nodes, continues, losesAll }: Verdict,
-  { survivors, acceptLoss, consent }: Agreed,
+  { nodes, losesAll }: Verdict,
+  { survivors, acceptLoss }: Agreed,
 ): FailureError | null {
   const cluster = facts.cluster.name;
   const now = nodes.filter(({ survives }) => survives);
@@ -124,9 +134,6 @@ function whatIsNotAgreed(
       nextStep: 'Look at the account of the loss again.',
       remedies: [{ kind: 'recoverCluster', cluster }],
     });
-  const hostOf = (nodeId: string) => nodes.find((node) => node.nodeId === nodeId)?.host ?? nodeId;
-  const change = consent ? changedSince(consent, consentOf(facts, continues), hostOf) : null;
-  if (change !== null) return outdated(cluster, change);
   if (losesAll && !acceptLoss)
     return new FailureError({
       kind: 'lossNotAccepted',

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { RestoreConsent } from '../../../contract/restore.ts';
+import type { RestoreConsent } from '../../../contract/consent.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { changedSince, judgeCommand, orderedGeneration, type RestoreCommand, whoKeepsOldData } from './consent.ts';
+import { restoreChangedSince } from '../runner/data-consent.ts';
+import { judgeCommand, orderedGeneration, type RestoreCommand, whoKeepsOldData } from './consent.ts';
 
 const generation = { number: 3, startedAtUnixMs: 1, nextMemberSlot: 4 };
 const restore = { kind: 'restore', file: '/night.backup', sha256: 'a', revisionBump: 1 } as const;
@@ -83,7 +84,9 @@ describe('the consent to a restore', () => {
   };
 
   it('holds while nothing changes, and when a host comes back', () => {
-    expect([changedSince(accepted, accepted), changedSince(accepted, { ...accepted, away: [] })]).toEqual([null, null]);
+    expect([restoreChangedSince(accepted, accepted), restoreChangedSince(accepted, { ...accepted, away: [] })]).toEqual(
+      [null, null],
+    );
   });
 
   it('lets only the accepted nodes keep the old data, and never a quorum', () => {
@@ -100,6 +103,6 @@ describe('the consent to a restore', () => {
     [{ away: ['db2'] }, 'db2 does not answer'],
     [{ continues: true }, 'interrupted restore'],
   ])('ends with %j', (change, said) => {
-    expect(changedSince(accepted, { ...accepted, ...change })).toContain(said);
+    expect(restoreChangedSince(accepted, { ...accepted, ...change })).toContain(said);
   });
 });

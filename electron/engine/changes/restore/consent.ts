@@ -1,12 +1,11 @@
 /** Whether a restore is a new order or continues one, and whether what the operator accepted still holds. Pure. */
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import type { RestoreConsent } from '../../../contract/consent.ts';
 import { isSameCommand, type ReseedCommand } from '../../../contract/reseed-command.ts';
-import type { RestoreConsent } from '../../../contract/restore.ts';
 import { unfinishedGeneration, unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
-import { FailureError } from '../../state/failures/failure.ts';
-import { type Advice, advice, asNextStep } from '../../state/failures/pure/advice.ts';
+import { type Advice } from '../../state/failures/pure/advice.ts';
 import { counted } from '../../state/failures/pure/wording.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
+import { goneSince } from '../runner/data-consent.ts';
 
 export type RestoreCommand = Exclude<ReseedCommand, { kind: 'recover' }>;
 
@@ -35,15 +34,6 @@ export function orderedGeneration(cluster: StoredCluster): number | null {
   return command?.kind === 'undoRestore' && stage !== 'abandoned' ? command.generation : null;
 }
 
-/** null: nothing has changed that the operator would have to accept. */
-export function changedSince(accepted: RestoreConsent, now: RestoreConsent): string | null {
-  if (now.generation !== accepted.generation) return 'another restore or recovery has replaced its data';
-  if (now.continues !== accepted.continues) return 'the interrupted restore was finished or abandoned';
-  if (now.source !== accepted.source) return 'the data to restore is other data';
-  if (now.nodeIds.join() !== accepted.nodeIds.join()) return 'its members are others';
-  return goneSince(accepted, now.away);
-}
-
 interface AboutToStop {
   /** Names of the hosts that do not answer. */
   readonly away: readonly string[];
@@ -62,18 +52,4 @@ export function whoKeepsOldData(
   const quorum =
     left < quorumSize ? null : `${counted(left, 'voter')} cannot be stopped, and would go on with the old data`;
   return goneSince(accepted, away) ?? quorum;
-}
-
-function goneSince(accepted: RestoreConsent, away: readonly string[]): string | null {
-  const gone = away.filter((host) => !accepted.away.includes(host));
-  return gone.length === 0 ? null : `${listed(gone)} ${gone.length === 1 ? 'does' : 'do'} not answer`;
-}
-
-/** `change`: what is different from the preview, as a clause. */
-export function outdated(cluster: string, change: string): FailureError {
-  return new FailureError({
-    kind: 'consentOutdated',
-    message: `The restore of ${cluster} is not the one that was accepted: ${change}. No data was touched.`,
-    ...asNextStep(advice('See the status, then run this again for a new preview.', { kind: 'showStatus', cluster })),
-  });
 }

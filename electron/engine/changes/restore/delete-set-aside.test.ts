@@ -3,6 +3,7 @@ import type { SetAside } from '../../../contract/restore.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { nodes } from '../install/cluster/nodes-under-test.ts';
 import type { ClusterWork } from '../install/cluster/rollout.ts';
+import { callFailure } from '../runner/fleet-under-test.ts';
 import { setAsideDeletion } from './delete-set-aside.ts';
 import { deleteCopies } from './set-aside-data.ts';
 
@@ -28,7 +29,7 @@ it('asks for the name and a majority of the locks', () => {
 });
 
 it('deletes no generation that the operator has not seen', () => {
-  const obstacles = [undefined, [1, 2], [1]].map((shown) => planOf([copy], shown).obstacle?.failure.kind);
+  const obstacles = [undefined, [1, 2], [1]].map((shown) => callFailure(planOf([copy], shown))?.kind);
   expect(obstacles).toEqual([undefined, undefined, 'consentOutdated']);
 });
 
@@ -47,5 +48,5 @@ it('deletes only at the members that have a copy, and says what is left', async 
 });
 
 it('leads to the list if a generation was not shown', () => {
-  expect(planOf([copy], [1]).obstacle?.failure.remedies).toEqual([{ kind: 'showSetAside', cluster: 'orders' }]);
+  expect(callFailure(planOf([copy], [1]))?.remedies).toEqual([{ kind: 'showSetAside', cluster: 'orders' }]);
 });

@@ -6,7 +6,7 @@ import { advice, asNextStep } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import { allHosts } from '../install/cluster/all-hosts.ts';
 import type { ClusterStep, ProvisioningParts } from '../install/cluster/rollout.ts';
-import type { SlowChange } from '../runner/slow-change.ts';
+import type { Change } from '../runner/change.ts';
 import { refuseHalfAbandoned } from './facts.ts';
 import { deleteCopies, findSetAside } from './set-aside-data.ts';
 
@@ -21,12 +21,14 @@ interface Facts extends SetAside {
   readonly members: readonly StoredMember[];
 }
 
-export const setAsideDeletion: SlowChange<Order, Facts, ProvisioningParts> = {
+export const setAsideDeletion: Change<Order, Facts, ProvisioningParts> = {
   name: 'deleteSetAside',
-  outline(parts, { clusterId }) {
-    const cluster = parts.store.cluster(clusterId);
-    refuseHalfAbandoned(parts, cluster, []);
-    return { ...headOf(cluster), steps: [] };
+  planLater: {
+    outline(parts, { clusterId }) {
+      const cluster = parts.store.cluster(clusterId);
+      refuseHalfAbandoned(parts, cluster, []);
+      return { ...headOf(cluster), steps: [] };
+    },
   },
   async observe(parts, { clusterId }) {
     const cluster = parts.store.cluster(clusterId);
@@ -54,7 +56,7 @@ export const setAsideDeletion: SlowChange<Order, Facts, ProvisioningParts> = {
     const bytes = copies.reduce((sum, copy) => sum + copy.bytes, 0);
     return {
       ...headOf(cluster),
-      obstacle: unseen.length === 0 ? null : notShown(cluster, unseen),
+      refusals: unseen.length === 0 ? [] : [notShown(cluster, unseen)],
       steps: [deletion],
       outcome: () =>
         `The data that was set aside in ${cluster.name} is deleted: ${formatBytes(bytes)}.${sayLeft(facts)}`,
@@ -66,7 +68,8 @@ function headOf(cluster: StoredCluster) {
   const { name } = cluster;
   const refusal = `The name of ${name} was not repeated, and this deletes the data that was set aside. Nothing was changed.`;
   const title = `Delete the data that was set aside in ${name}`;
-  return { kind: 'setAsideDelete', title, cluster, confirms: { name, refusal }, lock: 'majority' } as const;
+  const confirms = { name, refusal };
+  return { kind: 'setAsideDelete', title, cluster, confirms, touches: { changes: [] }, lock: 'majority' } as const;
 }
 
 function notShown({ name }: StoredCluster, unseen: readonly number[]): FailureError {

@@ -1,6 +1,6 @@
 /** Reads what a restore in place depends on: its source, the hosts that answer, and any unfinished order. */
 import type { ClusterKeysView } from '../../../contract/certificates.ts';
-import type { KeyChanges, RestoreConsent, RestoreInPlace } from '../../../contract/restore.ts';
+import type { KeyChanges, RestoreInPlace } from '../../../contract/restore.ts';
 import {
   sayUnfinishedReseed,
   unfinishedGeneration,
@@ -22,8 +22,6 @@ import { answeringNodes, keyChanges } from './present-data.ts';
 import type { Source } from './source.ts';
 
 export interface RestoreOrder extends RestoreInPlace {
-  /** The preview's. Without it, the facts at the time of the call count. */
-  readonly consent?: RestoreConsent | undefined;
   /** Only a preview reads all keys to compare them. */
   readonly isPreview?: true;
 }

@@ -9,7 +9,7 @@ import { generationOf, type StoredCluster } from '../../state/store/records.ts';
 import { readBackup } from '../backup/backup-file.ts';
 import { keysOfBackup } from '../backup/backup-keys.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { outdated } from './consent.ts';
+import { outdated } from '../runner/data-consent.ts';
 import type { Source } from './source.ts';
 
 interface BackupFile {
@@ -75,7 +75,7 @@ async function fromBackup(
       const generation = generationOf(cluster) + 1;
       const order = { path, revisionBump: 0 };
       const { seed, manifest } = await parts.seeds.take(cluster.clusterId, order, { generation, onPiece });
-      if (seed.sha256 !== backup.snapshotSha256) throw outdated(cluster.name, `${file} was replaced`);
+      if (seed.sha256 !== backup.snapshotSha256) throw outdated('restore', cluster.name, `${file} was replaced`);
       return { seed, revision: manifest.revision };
     },
   };

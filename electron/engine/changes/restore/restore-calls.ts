@@ -4,7 +4,6 @@ import type { ProvisioningParts } from '../install/cluster/rollout.ts';
 import { planChange } from '../runner/admission.ts';
 import { refuseConflict } from '../runner/conflicts.ts';
 import { beginChange } from '../runner/runner.ts';
-import { beginSlowChange } from '../runner/slow-change.ts';
 import { setAsideDeletion } from './delete-set-aside.ts';
 import { previewOf, restore } from './restore.ts';
 import { findSetAside } from './set-aside-data.ts';
@@ -20,12 +19,12 @@ export function restoreHandlers(parts: ProvisioningParts) {
     run: os.run.handler(({ input: { confirmName, why, ...order } }) => {
       // A running change would otherwise be reported by its traces, such as data that is not set aside yet.
       refuseConflict(parts.operations, { cluster: parts.store.cluster(order.clusterId) });
-      return beginChange(parts, restore, { order, confirmName, why });
+      return beginChange(parts, restore, { order, confirmName, why, consent: order.consent });
     }),
     setAside: os.setAside.handler(({ input }) => findSetAside(parts, parts.store.cluster(input.clusterId))),
     deleteSetAside: os.deleteSetAside.handler(({ input: { confirmName, why, ...order } }) => {
       refuseConflict(parts.operations, { cluster: parts.store.cluster(order.clusterId) });
-      return beginSlowChange(parts, setAsideDeletion, { order, confirmName, why });
+      return beginChange(parts, setAsideDeletion, { order, confirmName, why });
     }),
   });
 }

@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { RestoreConsent } from '../../../contract/restore.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
-import type { StoredCluster } from '../../state/store/records.ts';
-import { type ClusterWork, openRollout, type Rollout } from '../install/cluster/rollout.ts';
+import { asFounder, type StoredCluster } from '../../state/store/records.ts';
+import { type ClusterWork, type Rollout } from '../install/cluster/rollout.ts';
+import { REPLACES_DATA } from '../runner/conflicts.ts';
+import { callFailure } from '../runner/fleet-under-test.ts';
 import type { RestoreFacts } from './facts.ts';
 import { makeSeed, previewOf, restore } from './restore.ts';
 import type { Source } from './source.ts';
@@ -93,8 +94,7 @@ it('refuses after another console has changed the cluster, and a cluster that is
 });
 
 describe('the plan of a restore', () => {
-  const planOf = (change: Partial<RestoreFacts>, consent?: RestoreConsent) =>
-    restore.plan({ ...order, consent }, { ...facts, ...change });
+  const planOf = (change: Partial<RestoreFacts>) => restore.plan(order, { ...facts, ...change });
   const generation = { number: 2, startedAtUnixMs: 1, nextMemberSlot: 4 };
   const interrupted = {
     ...cluster,
@@ -106,10 +106,11 @@ describe('the plan of a restore', () => {
 
   it('asks for the name, locks a majority, and ends the stored order', () => {
     expect(planOf({})).toMatchObject({
-      obstacle: null,
+      refusals: [],
       confirms: { name: 'orders' },
       lock: 'majority',
       unfinished: 'ends',
+      touches: REPLACES_DATA,
     });
   });
 
@@ -121,16 +122,12 @@ describe('the plan of a restore', () => {
 
   it('stops if the facts are not those of the preview, or the data was replaced while the source was read', () => {
     const { consent } = preview({});
-    const plans = [
-      planOf({}, consent),
-      planOf({ away: ['db3'] }, consent),
-      planOf({ cluster: { ...cluster, generation } }),
+    const failures = [
+      callFailure(planOf({}), consent),
+      callFailure(planOf({ away: ['db3'] }), consent),
+      callFailure(planOf({ cluster: { ...cluster, generation } })),
     ];
-    expect(plans.map(({ obstacle }) => obstacle?.failure.kind)).toEqual([
-      undefined,
-      'consentOutdated',
-      'consentOutdated',
-    ]);
+    expect(failures.map((failure) => failure?.kind)).toEqual([undefined, 'consentOutdated', 'consentOutdated']);
   });
 
   it('is accepted for one backup or generation, and for these members', () => {
@@ -143,18 +140,22 @@ describe('the plan of a restore', () => {
   });
 
   it('checks before the stop that no quorum would keep the old data', async () => {
-    const nodes = { status: () => ({ voters: [1, 2, 3], quorumSize: 2 }) };
-    const parts = { nodes, store: { listMembers: () => [] }, keysOf: () => ({ dir: '/nonexistent' }) };
-    const work = { parts, cluster } as unknown as ClusterWork;
-    const rollout = await openRollout(work);
-    const { steps, checkConsent } = planOf({});
-    const check = (risk: string, stopped: number[]) => () => {
-      Object.assign(rollout, { hosts: stopped.map((memberSlot) => ({ wish: { member: { memberSlot } } })) });
-      for (const step of steps) if (step.risk === risk) checkConsent?.(work, step);
+    const check = async (risk: string, stopped: number[]) => {
+      const parts = {
+        nodes: { status: () => ({ voters: [1, 2, 3], quorumSize: 2 }) },
+        store: { listMembers: () => stopped.map((memberSlot) => ({ ...asFounder, memberSlot })) },
+        keysOf: () => ({ dir: '/nonexistent', known: () => null }),
+        hosts: { get: () => ({}) },
+        seeds: { of: () => null },
+      };
+      const work = { parts, cluster, claim: {} } as unknown as ClusterWork;
+      const [open, ...steps] = planOf({}).steps;
+      await open?.run(work);
+      for (const step of steps) if (step.risk === risk) step.checkConsent?.(work);
     };
-    expect(check('stopsVoter', [1])).toThrow('2 voters cannot be stopped');
-    expect(check('stopsVoter', [1, 2])).not.toThrow();
-    expect(check('touchesData', [1])).not.toThrow();
+    await expect(check('stopsVoter', [1])).rejects.toThrow('2 voters cannot be stopped');
+    await expect(check('stopsVoter', [1, 2])).resolves.toBeUndefined();
+    await expect(check('touchesData', [1])).resolves.toBeUndefined();
   });
 
   it('does not begin another generation when it is run again', () => {

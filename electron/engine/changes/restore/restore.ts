@@ -2,7 +2,8 @@
  * Restores a cluster in place, from a backup or from data that was set aside. Everything that can fail without harm
  * comes before the nodes are stopped.
  */
-import type { KeyChanges, RestoreConsent, RestorePreview } from '../../../contract/restore.ts';
+import type { RestoreConsent } from '../../../contract/consent.ts';
+import type { KeyChanges, RestorePreview } from '../../../contract/restore.ts';
 import { counted } from '../../state/failures/pure/wording.ts';
 import { generationOf } from '../../state/store/records.ts';
 import { sayHostsLeftOut } from '../generations/left-out.ts';
@@ -18,19 +19,17 @@ import { keepsOrder } from '../generations/stored-order.ts';
 import { readRecord } from '../install/cluster/phases.ts';
 import { withVersions } from '../install/cluster/planning.ts';
 import {
-  type ClusterStep,
-  type ClusterWork,
   onAllHosts,
-  openRollout,
   type ProvisioningParts,
   type Rollout,
-  rolloutOf,
+  type RolloutStep,
   WHOLE,
 } from '../install/cluster/rollout.ts';
 import { LEASES_END } from '../install/plan/lease-words.ts';
 import { previewOfPlan } from '../runner/admission.ts';
-import type { Change, Plan } from '../runner/change.ts';
-import { changedSince, judgeCommand, outdated, whoKeepsOldData } from './consent.ts';
+import { type Change, handedOn } from '../runner/change.ts';
+import { outdated, restoreChangedSince } from '../runner/data-consent.ts';
+import { judgeCommand, whoKeepsOldData } from './consent.ts';
 import { observeRestore, type RestoreFacts, type RestoreOrder } from './facts.ts';
 import { highestRevision } from './highest-revision.ts';
 import { refusalsOf, warningsOf } from './objections.ts';
@@ -39,31 +38,29 @@ import type { Source } from './source.ts';
 const READ = { ...WHOLE, step: 'Read the data to restore' };
 const FIND_HIGHEST = { ...WHOLE, step: 'Find the highest revision' };
 
-type Steps = Pick<Plan<ProvisioningParts>, 'steps' | 'checkConsent'>;
-
 export const restore: Change<RestoreOrder, RestoreFacts, ProvisioningParts> = {
   name: 'restore',
   observe: observeRestore,
   plan(order, facts) {
     const { cluster, source } = facts;
     const found = consentOf(order, facts);
-    const accepted = order.consent ?? found;
-    const change = changedSince(accepted, { ...found, generation: generationOf(cluster) });
+    const change = restoreChangedSince(found, { ...found, generation: generationOf(cluster) });
+    const { steps, rollout } = found.continues ? continuing(facts) : beginning(order, facts, found);
     return {
       kind: 'clusterRestore',
       title: source.title,
       cluster,
-      refusals: refusalsOf(facts),
+      refusals: [...refusalsOf(facts), ...(change === null ? [] : [outdated('restore', cluster.name, change)])],
       warnings: warningsOf(facts),
-      obstacle: change === null ? null : outdated(cluster.name, change),
+      consent: found,
       confirms: {
         name: cluster.name,
         refusal: `The name of ${cluster.name} was not repeated, and this replaces its data. Nothing was changed.`,
       },
       lock: 'majority',
       ...keepsOrder,
-      ...(found.continues ? continuing(facts) : beginning(order, facts, accepted)),
-      outcome: (work) => outcomeOf(rolloutOf(work), source),
+      steps,
+      outcome: () => outcomeOf(rollout(), source),
     };
   },
 };
@@ -101,14 +98,10 @@ function consentOf(
   };
 }
 
-function beginning({ revisionBump }: RestoreOrder, facts: RestoreFacts, accepted: RestoreConsent): Steps {
+function beginning({ revisionBump }: RestoreOrder, facts: RestoreFacts, accepted: RestoreConsent) {
   const { cluster, source, hosts } = facts;
   const nodes = startedNodes(facts);
-  let made: NextGeneration | null = null;
-  const next = () => {
-    if (made === null) throw new Error('the seed was not made yet');
-    return made;
-  };
+  const [next, handOn] = handedOn<NextGeneration>();
   const command = source.command(revisionBump);
   const { aim, check, upload, fence, begin } = generationSteps({
     command,
@@ -117,42 +110,39 @@ function beginning({ revisionBump }: RestoreOrder, facts: RestoreFacts, accepted
     needs: 'majority',
     next,
   });
-  const stop = { ...fence, says: `Stop ${nodes}. Clients get no answers until step 4.` };
-  return {
-    steps: [
-      readRecord,
-      onAllHosts('none', {
-        title: 'Make the seed',
-        rows: [READ, FIND_HIGHEST],
-        run: async (rollout) => (made = await makeSeed(rollout, source, revisionBump)),
-      }),
-      aim,
-      check,
-      { ...upload, says: `Send ${source.name} to the hosts, while ${cluster.name} still runs.` },
-      stop,
-      begin,
-      ...startGeneration({
-        setAside: 'Set the present data aside on each host. It is not deleted, and you can go back to it.',
-        start: `Start ${nodes} at a revision ${revisionBump.toLocaleString('en-US')} above the highest so far, so that watchers read again.`,
-      }),
-      markAs('provisioned'),
-    ],
+  const stop: RolloutStep = {
+    ...fence,
+    says: `Stop ${nodes}. Clients get no answers until step 4.`,
     // The stop settles which nodes keep the old data.
-    checkConsent: (work, step) => step === stop && refuseOthersLeft(rolloutOf(work), accepted),
+    checkConsent: (rollout) => refuseOthersLeft(rollout, accepted),
   };
+  return onAllHosts([
+    readRecord,
+    {
+      title: 'Make the seed',
+      risk: 'none',
+      rows: [READ, FIND_HIGHEST],
+      run: async (rollout) => handOn(await makeSeed(rollout, source, revisionBump)),
+    },
+    aim,
+    check,
+    { ...upload, says: `Send ${source.name} to the hosts, while ${cluster.name} still runs.` },
+    stop,
+    begin,
+    ...startGeneration({
+      setAside: 'Set the present data aside on each host. It is not deleted, and you can go back to it.',
+      start: `Start ${nodes} at a revision ${revisionBump.toLocaleString('en-US')} above the highest so far, so that watchers read again.`,
+    }),
+    markAs('provisioned'),
+  ]);
 }
 
 /** What the nodes of the interrupted restore have acknowledged since stays. */
-function continuing(facts: RestoreFacts): Steps {
+function continuing(facts: RestoreFacts) {
   const says = `Set the old data aside and start ${startedNodes(facts)} with ${facts.source.name}, where that is not done yet.`;
-  return { steps: [useThisRelease, readRecord, ...continueGeneration(says), markAs('provisioned')] };
+  const steps = [readRecord, ...continueGeneration(says), markAs('provisioned')];
+  return onAllHosts(steps, ({ parts, cluster }) => ({ cluster: withVersions(parts, cluster) }));
 }
-
-const useThisRelease: ClusterStep = {
-  title: "Plan with this console's release",
-  risk: 'none',
-  run: (work: ClusterWork) => openRollout(work, { cluster: withVersions(work.parts, work.cluster) }),
-};
 
 function startedNodes({ members, away }: RestoreFacts): string {
   return counted(members.length - away.length, 'node');
@@ -180,7 +170,7 @@ function refuseOthersLeft({ parts, cluster, hosts, away }: Rollout, accepted: Re
     voters,
     quorumSize,
   });
-  if (change !== null) throw outdated(cluster.name, change);
+  if (change !== null) throw outdated('restore', cluster.name, change);
 }
 
 function sayKeys(keys: KeyChanges | null): string {

@@ -1,77 +1,95 @@
 /** Plans a change, and decides whether it may begin. */
 import type { Consent } from '../../../contract/consent.ts';
-import type { Operation } from '../../../contract/model.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
 import { orderInTheWay } from '../../monitoring/status/unfinished-order.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { objections, textOf } from '../../state/failures/pure/advice.ts';
-import type { Accepted, Change, Looking, Plan, RunnerContext, Step } from './change.ts';
-import { conflictRefusals, isConflict, refuseBeside, refuseConflict } from './conflicts.ts';
-import { consentOf, refuseOutdated } from './consent.ts';
+import { failureAsAdvice, objections, textOf } from '../../state/failures/pure/advice.ts';
+import type { RunningOperation } from '../../state/operations/operations.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
+import { type Accepted, type AnyOutline, type Change, type Looking, type RunnerContext, type Step } from './change.ts';
+import { busy, conflictOf, isConflict, sayRunning, unfinishedChange } from './conflicts.ts';
+import { consentOf, consentToStops, refuseOutdated } from './consent.ts';
+import { withoutDoneSteps } from './progress.ts';
 
 export interface Request<Order> extends Accepted {
   readonly order: Order;
 }
 
-export interface Planned<Facts, Context extends RunnerContext> {
-  readonly facts: Facts;
-  readonly plan: Plan<Context>;
+/** A change with its request. The runner only passes order and facts on, so it need not know their types. */
+export interface Job {
+  readonly change: Change<unknown, unknown, RunnerContext, StoredCluster | null>;
+  readonly request: Request<unknown>;
 }
 
-/** For a preview. Observes again if another change of the cluster has ended meanwhile, since the facts may be from before. */
-export async function planChange<Order, Facts, Context extends RunnerContext>(
+export const jobOf = (change: { readonly name: string }, request: Job['request']) => ({ change, request }) as Job;
+
+/** For a preview: the plan has all refusals with which the call would fail now. */
+export async function planChange<Order, Facts, Context extends RunnerContext, Cluster extends StoredCluster | null>(
   parts: Looking<Context>,
-  change: Change<Order, Facts, Context>,
-  { order, askedBy }: Request<Order>,
-): Promise<Planned<Facts, Context>> {
+  change: Change<Order, Facts, Context, Cluster>,
+  request: Request<Order>,
+): Promise<{ facts: Facts; plan: AnyOutline }> {
+  const job = jobOf(change, request);
+  const { facts, plan } = await observeAndPlan(parts, job);
+  return { facts: facts as Facts, plan: withConflicts(parts, plan, job) };
+}
+
+/** Observes again if a conflicting operation has ended meanwhile, since the facts may be from before. */
+export async function observeAndPlan(parts: Looking<RunnerContext>, { change, request }: Job) {
   for (;;) {
-    const ended: Operation[] = [];
-    const stop = parts.operations.onChange((other) => other.endedAtUnixMs !== null && ended.push(other));
-    const facts = await (async () => change.observe(parts, order))().finally(stop);
-    const plan = change.plan(order, facts);
-    if (ended.some((other) => isConflict({ ...plan, askedBy }, other))) continue;
-    if (!plan.previewsConflicts) return { facts, plan };
-    const conflicts = [
-      ...conflictRefusals(parts.operations, { ...plan, askedBy }),
-      unfinishedBeside(parts, plan) ?? [],
-    ];
-    return { facts, plan: { ...plan, refusals: [...conflicts.flat(), ...(plan.refusals ?? [])] } };
+    const seen = new Map<string, RunningOperation>();
+    const noteRunning = () => parts.operations.running().map((one) => seen.set(one.operationId, one));
+    noteRunning();
+    const stop = parts.operations.onChange(({ operationId }) => seen.has(operationId) || noteRunning());
+    const facts = await (async () => change.observe(parts, request.order))().finally(stop);
+    const plan = withoutDoneSteps(parts, change.plan(request.order, facts));
+    for (const { operationId } of parts.operations.running()) seen.delete(operationId);
+    if (![...seen.values()].some((other) => isConflict({ ...plan, askedBy: request.askedBy }, other)))
+      return { facts, plan };
   }
 }
 
+/** Adds the running operation and the unfinished change that are in the plan's way to its refusals. */
+export function withConflicts(parts: Looking<RunnerContext>, plan: AnyOutline, { change, request }: Job): AnyOutline {
+  const { cluster, refusals = [] } = plan;
+  const running = conflictOf(parts.operations, { ...plan, askedBy: request.askedBy });
+  const isJudged = plan.unfinished || cluster === null || parts.store.getCluster(cluster.clusterId) === null;
+  const unfinished = isJudged ? null : orderInTheWay(parts.nodes.status(cluster.clusterId));
+  const conflicts = change.refusesConflicts
+    ? [running && sayRunning(running), unfinished]
+    : [running && busy(running, cluster), unfinished && unfinishedChange(unfinished)];
+  return { ...plan, refusals: [...conflicts.filter((one) => one !== null), ...refusals] };
+}
+
+type Shown = Pick<AnyOutline, 'title' | 'refusals' | 'warnings'> & { readonly steps: readonly Step<never>[] };
+
 /** The fields that all previews have. */
-export function previewOfPlan<Context extends RunnerContext>(plan: Plan<Context>) {
-  const { title, refusals = [], warnings = [], consent } = plan;
-  return { title, runs: runsOf(plan), ...objections(refusals, warnings), consent };
+export function previewOfPlan(plan: Shown) {
+  const { title, refusals = [], warnings = [] } = plan;
+  const texts = refusals.map((one) => (one instanceof FailureError ? failureAsAdvice(one.failure) : one));
+  const failure = refusals[0] instanceof FailureError && { failure: refusals[0].failure };
+  return { title, runs: runsOf(plan), ...objections(texts, warnings), ...failure };
 }
 
 /** A plan's steps as every preview shows them. */
-export function runsOf({
-  steps,
-}: {
-  readonly steps: readonly Pick<Step<RunnerContext>, 'says' | 'isDone'>[];
-}): string[] {
+export function runsOf({ steps }: Pick<Shown, 'steps'>): string[] {
   return steps.flatMap(({ says = [], isDone }) => (isDone ? [] : says));
 }
 
 /**
- * Returns the consent under which the change runs. Nothing may be awaited between this and the start of its operation.
- * Throws FailureError `busy`, `unfinishedChange`, `refused`, `consentOutdated`, `notAgreed`, `notConfirmed`, and the
- * plan's obstacle. Then nothing was changed.
+ * Returns the consent under which nodes are stopped. Nothing may be awaited between this and the start of the operation.
+ * Throws the plan's refusals, and FailureError `consentOutdated`, `notAgreed`, `notConfirmed`. Then nothing was changed.
  */
-export function admit<Context extends RunnerContext>(
-  parts: Context,
-  plan: Plan<Context>,
-  { consent: given, acceptOutage, confirmName, askedBy }: Accepted,
-): Consent | undefined {
-  const { refusals = [], warnings = [], consent, confirms, obstacle } = plan;
-  const status = () => parts.nodes.status(plan.cluster.clusterId);
-  if (plan.previewsConflicts && refusals.length > 0) throw refusedBy(objections(refusals, warnings));
-  refuseConflict(parts.operations, { ...plan, askedBy });
-  refuseBeside(unfinishedBeside(parts, plan));
-  if (refusals.length > 0) throw refusedBy(objections(refusals, warnings));
-  if (consent !== undefined) refuseOutdated(given, status(), consent);
-  if (consent?.outage && acceptOutage === false)
+export function admit(parts: RunnerContext, plan: AnyOutline, accepted: Accepted): Consent | undefined {
+  const { refusals: [refusal] = [], warnings = [], consent, confirms, cluster } = plan;
+  const { consent: given, acceptOutage, confirmName } = accepted;
+  const status = () => parts.nodes.status(cluster?.clusterId ?? '');
+  // Nobody should be asked to accept the loss of a plan that they have not seen.
+  const asksForMore = refusal instanceof FailureError && refusal.failure.kind === 'lossNotAccepted';
+  if (consent && (refusal === undefined || asksForMore)) refuseOutdated(given, status(), consent);
+  if (refusal !== undefined) throw refusal instanceof FailureError ? refusal : refusedBy(previewOfPlan(plan));
+  const planned = consentToStops(consent);
+  if (planned?.outage && acceptOutage === false)
     throw new FailureError({
       kind: 'notAgreed',
       message: `${warnings.map(textOf).join(' ')} Nothing was changed.`,
@@ -83,15 +101,9 @@ export function admit<Context extends RunnerContext>(
       message: confirms.refusal,
       nextStep: `Type ${confirms.name} to confirm.`,
     });
-  if (obstacle) throw obstacle;
   plan.admit?.(parts);
-  if (given !== undefined || acceptOutage === undefined) return given;
-  return { ...consentOf(status(), { outage: acceptOutage }), serving: consent?.serving ?? [] };
-}
-
-function unfinishedBeside<Context extends RunnerContext>({ store, nodes }: Looking<Context>, plan: Plan<Context>) {
-  const { clusterId } = plan.cluster;
-  return plan.unfinished || store.getCluster(clusterId) === null ? null : orderInTheWay(nodes.status(clusterId));
+  if (given !== undefined || acceptOutage === undefined) return consentToStops(given);
+  return { ...consentOf(status(), { outage: acceptOutage }), serving: planned?.serving ?? [] };
 }
 
 /** Converts the refusals of a plan or preview to one failure. */

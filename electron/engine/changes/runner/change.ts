@@ -4,7 +4,7 @@
  * so the same order continues an interrupted change.
  */
 import type { Logger } from 'pino';
-import type { Consent } from '../../../contract/consent.ts';
+import { type AnyConsent, type Consent } from '../../../contract/consent.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { HostReader } from '../../hosts/port/host-port.ts';
 import type { NodePort, NodeReader } from '../../monitoring/live/node-port.ts';
@@ -13,17 +13,31 @@ import type { CommandLog } from '../../state/audit/command-log.ts';
 import type { FailureError } from '../../state/failures/failure.ts';
 import type { Advice } from '../../state/failures/pure/advice.ts';
 import type { OperationBody, OperationRun, Operations, StepName } from '../../state/operations/operations.ts';
-import type { StoredCluster } from '../../state/store/records.ts';
+import { type StoredCluster, type UnfinishedChange } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
+import type { Touches } from './conflicts.ts';
 import type { PlannedStop } from './stop-obstacles.ts';
 
-export interface Change<Order, Facts, Context extends RunnerContext> {
+/**
+ * `Cluster` is null for a change that works on hosts, or is a sequence of other changes. Those are its parts: each has
+ * its own admission, operation and audit entry, and together they hold one lock.
+ */
+export interface Change<Order, Facts, Context extends RunnerContext, Cluster = StoredCluster> {
   /** Unique among all changes: "restart". */
   readonly name: string;
-  /** The only input and output of a preview. Changes nothing on a host. */
-  readonly observe: (parts: Looking<Context>, order: Order) => Facts | Promise<Facts>;
+  /** The only input and output of a preview. Changes nothing on a host. Gets `work` once the operation runs. */
+  observe(parts: Looking<Context>, order: Order, work?: Pick<AnyWork, 'run' | 'log'>): Facts | Promise<Facts>;
   /** Pure. */
-  plan(order: Order, facts: Facts): Plan<Context>;
+  plan(order: Order, facts: Facts): Plan<Context, Cluster>;
+  /** The call returns at once, and the change is planned within its operation, which its refusals then end. */
+  readonly planLater?: {
+    /** What the call is admitted by, with the steps that come before `observe`. Contacts no host. */
+    outline(parts: Looking<Context>, order: Order): Outline<Context, Cluster> | Promise<Outline<Context, Cluster>>;
+    /** The operation's row for reading the facts. */
+    readonly row?: { readonly step: string; detail(facts: Facts): string };
+  };
+  /** Scripts expect its conflicts to have the kind `refused`, not `busy` or `unfinishedChange`. */
+  readonly refusesConflicts?: true;
 }
 
 /** A context without the means to change a host: changing scripts, agents, root's shell and the lock. */
@@ -35,60 +49,61 @@ export type Looking<Context> = Omit<
   readonly nodes: NodeReader;
 };
 
-export interface Plan<Context extends RunnerContext> {
+export interface Plan<Context extends RunnerContext, Cluster = StoredCluster> {
   readonly kind: Operation['kind'];
   readonly title: string;
-  /** Its title in the audit log and on the hosts, if that is another one. */
-  readonly recordedAs?: string;
-  readonly cluster: StoredCluster;
+  readonly cluster: Cluster;
   /** The node that is changed. */
   readonly nodeId?: string | null;
-  /** A host whose own changes, such as a reboot, would undo this one. */
-  readonly hostId?: string | undefined;
-  /** Hash of the approved plan, for the audit log. */
-  readonly hash?: string | null;
-  readonly refusals?: readonly Advice[];
+  /** What differs in the audit log and on the hosts. `plan` is the hash of the approved plan. */
+  readonly audit?: { readonly kind?: string; readonly title?: string; readonly plan?: string | null };
+  /** Previews show them all. The call fails with the first if that is a FailureError, and otherwise as `refused`. */
+  readonly refusals?: readonly (Advice | FailureError)[];
   readonly warnings?: readonly Advice[];
-  /** A failure with a kind of its own. It prevents the run, but not the preview. */
-  readonly obstacle?: FailureError | null;
   /** What the operator accepts with this plan. The call fails if that is worse than the consent that came with it. */
-  readonly consent?: Consent | undefined;
+  readonly consent?: AnyConsent | undefined;
   /** Data is deleted or replaced, so `name` must be typed. `refusal` says why, if it was not. */
   readonly confirms?: { readonly name: string; readonly refusal: string } | null;
-  /** Missing: it conflicts with every operation on its cluster. */
-  readonly conflictsWith?: (running: Operation) => boolean;
-  /** Conflicts and unfinished orders are among the preview's refusals. Otherwise only the call fails, with their own kinds. */
-  readonly previewsConflicts?: true;
+  readonly touches?: Touches | undefined;
   /**
-   * Missing: an unfinished restore, recovery or destruction refuses it. `judged`: the plan has judged that itself.
-   * `ends`: that too, and its success finishes the stored order.
+   * Missing: an unfinished restore, recovery or destruction refuses the plan. `judged`: the plan has judged that itself.
+   * `ends`: that too, and its success finishes the restore or recovery.
    */
   readonly unfinished?: 'judged' | 'ends' | undefined;
-  /** `respect`: takes no lock, but fails while another console holds it. `ignore`: runs in any case. */
-  readonly lock: LockNeeds | 'respect' | 'ignore';
-  /** Asked before each step that changes a host, until the lock is taken. Missing: always. */
-  readonly needsLock?: (work: Work<Context>) => boolean;
+  /** Missing: the desired state says what is left after an interruption. */
+  readonly resume?: Resume | undefined;
+  /**
+   * `byStep`: a step takes the lock of a majority. `respect`: takes no lock, but fails while another console holds it.
+   * `ignore`: runs in any case.
+   */
+  readonly lock: LockNeeds | 'byStep' | 'respect' | 'ignore';
   /** Stores the desired state once the change is admitted, before its operation begins. */
-  readonly admit?: (parts: Context) => void;
-  readonly steps: readonly Step<Context>[];
-  /** Called before each step that stops a voter or touches data. Throws FailureError `consentOutdated`. */
-  readonly checkConsent?: (work: Work<Context>, step: Step<Context>) => unknown;
+  admit?(parts: Context): void;
+  readonly steps: readonly Step<Work<Context, Cluster>>[];
   /** One sentence, after the last step. */
-  readonly outcome: (work: Work<Context>) => Outcome | Promise<Outcome>;
-  /** How to go on after a failure that follows a step with `done`. null: the failure is reported as it is. */
-  readonly wayOn?: Advice | ((work: Work<Context>, error: unknown) => Advice | null);
-  /** Called after a failure, before the lock is released. Returns the error to report. */
-  readonly onFailure?: (work: Work<Context>, error: unknown) => unknown;
-  /** Called if all steps have succeeded, but that could not be recorded on the hosts. */
-  readonly onUnrecorded?: (work: Work<Context>) => void;
+  outcome(work: Work<Context, Cluster>): Outcome | Promise<Outcome>;
+  /** Called before the lock is released, with the last `done` of the steps. Returns the error to report. */
+  onFailure?(work: Work<Context, Cluster>, error: unknown, done?: string): unknown;
 }
 
+/** What the runner stores after each step, until the change has succeeded. */
+interface Resume extends Partial<Pick<UnfinishedChange, 'order' | 'skipsDone' | 'done'>> {
+  /** Missing: the cluster's id. */
+  readonly key?: string;
+  /** The steps of a reboot add to it. */
+  readonly hosts?: UnfinishedChange['progress'];
+}
+
+type Outline<Context extends RunnerContext, Cluster> = Omit<Plan<Context, Cluster>, 'outcome'>;
+export type AnyPlan = Plan<RunnerContext, StoredCluster | null>;
+export type AnyOutline = Omit<AnyPlan, 'outcome'>;
+export type AnyWork = Work<RunnerContext, StoredCluster | null>;
 export type Outcome = Awaited<ReturnType<OperationBody>>;
 
 /** `none`: changes no host, so it needs no lock. */
 type Risk = 'none' | 'changesHost' | 'stopsVoter' | 'touchesData';
 
-export interface Step<Context extends RunnerContext> {
+export interface Step<Given> {
   /** Names no host or node, so that the step can be recognised in logs and simulations. */
   readonly title: string;
   readonly risk: Risk;
@@ -103,17 +118,32 @@ export interface Step<Context extends RunnerContext> {
   /** It stops this node first. The runner holds that to the consent and takes the nodes' lock (`stop-voter.ts`). */
   readonly stops?: Pick<PlannedStop, 'nodeId' | 'verb'>;
   /** The state after this step, as a sentence. Later failures report the last of these. */
-  readonly done?: string | ((work: Work<Context>) => string);
-  /** Asked when its turn comes. Missing: always. */
-  readonly applies?: (work: Work<Context>) => boolean;
+  readonly done?: string | (() => string);
+  /** Asked right before the step. Missing: always. */
+  readonly applies?: (work: Given) => boolean;
+  /** For a consent that names more than stops, such as a loss. Throws FailureError `consentOutdated`. */
+  readonly checkConsent?: (work: Given) => unknown;
   /** An error ends the change. */
-  readonly run: (work: Work<Context>) => unknown;
+  readonly run: (work: Given) => unknown;
+}
+
+/** A step returns this if nobody can tell how it has ended. No step follows, and the next run repeats it. */
+export const UNKNOWN = Symbol('unknown');
+
+/** A value that one step finds for later ones. Reading it earlier throws Error. */
+export function handedOn<T>(): [get: () => T, set: (value: T) => void] {
+  let found: { value: T } | undefined;
+  const get = () => {
+    if (found === undefined) throw new Error('the step that finds this has not run');
+    return found.value;
+  };
+  return [get, (value) => void (found = { value })];
 }
 
 /** What the operator has sent with the order. */
 export interface Accepted {
-  /** That of the preview. */
-  readonly consent?: Consent | undefined;
+  /** The consent that came with the preview. */
+  readonly consent?: AnyConsent | undefined;
   /** false: refuse a plan whose consent includes an outage. */
   readonly acceptOutage?: boolean;
   readonly confirmName?: string | null;
@@ -121,15 +151,17 @@ export interface Accepted {
   /** The running operation that asks for the change. It is no conflict. */
   readonly askedBy?: string | undefined;
   /** That operation's lock, if the change is a part of it. */
-  readonly outer?: OuterLock;
+  readonly outer?: OuterLock | undefined;
 }
 
 /** What steps work with. */
-export interface Work<Context extends RunnerContext> {
+export interface Work<Context extends RunnerContext, Cluster = StoredCluster> {
   readonly parts: Context;
-  /** As it was planned. */
-  readonly cluster: StoredCluster;
-  readonly claim: ReturnType<Context['newClaim']>;
+  /** The cluster as it was planned. */
+  readonly cluster: Cluster;
+  readonly claim: Cluster extends null ? Lock : ReturnType<Context['newClaim']>;
+  /** In a request to `beginChange`, it makes that change a part of this one. All parts must be of one cluster. */
+  readonly asPart: Pick<Accepted, 'askedBy' | 'outer' | 'why'>;
   /** Its signal also aborts when the lock is lost. */
   readonly run: OperationRun;
   readonly log: CommandLog;
@@ -160,7 +192,7 @@ export interface Lock {
   readonly loss: FailureError | null;
   take(): Promise<void>;
   succeed(outcome: string): Promise<void>;
-  fail(reason: string): Promise<void>;
+  fail(reason: string, isStopped: boolean): Promise<void>;
 }
 
 /** The lock of a sequence of changes. Each of them takes it as far as it needs, and none releases it. */
@@ -182,8 +214,10 @@ export interface RunnerContext {
   readonly port: HostReader;
   readonly nodes: NodePort;
   readonly log: Logger;
+  readonly clock: () => number;
   /** Contacts no host. */
   readonly newClaim: (request: ClaimRequest, at: ClaimPlace) => Lock;
+  readonly newLock: (title: string, at: ClaimPlace) => OuterLock;
   /** Throws FailureError `lockedByOther`. */
   readonly refuseWhileHeld: (cluster: StoredCluster) => Promise<void>;
 }

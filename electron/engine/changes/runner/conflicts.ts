@@ -2,27 +2,42 @@
 import type { Operation } from '../../../contract/model.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, asNextStep } from '../../state/failures/pure/advice.ts';
-import type { Operations, RunningOperation } from '../../state/operations/operations.ts';
+import {
+  ALL_BUT_DATA,
+  type ClusterPart,
+  type Operations,
+  type OperationSpec,
+  type RunningOperation,
+} from '../../state/operations/operations.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 
-export interface Claimant {
-  readonly cluster: Pick<StoredCluster, 'clusterId' | 'name'> & Partial<Pick<StoredCluster, 'origin'>>;
+/** A change conflicts with each running operation that changes something which it needs. */
+export interface Touches extends Pick<OperationSpec, 'changes' | 'reserves'> {
+  /** Missing: it needs the whole cluster, so every operation there is a conflict. */
+  readonly needs?: readonly ClusterPart[];
   /** Operations that have reserved this host count as being on the cluster. */
   readonly hostId?: string | undefined;
-  /** Missing: every operation on the cluster. */
-  readonly conflictsWith?: ((running: Operation) => boolean) | undefined;
+}
+
+export const nodePart = (nodeId: string): ClusterPart => `node ${nodeId}`;
+export const REPLACES_DATA: Touches = { changes: [...ALL_BUT_DATA, 'data'] };
+
+export interface Claimant {
+  readonly cluster: (Pick<StoredCluster, 'clusterId' | 'name'> & Partial<Pick<StoredCluster, 'origin'>>) | null;
+  readonly touches?: Touches | undefined;
   /** The operation that asks. Neither it nor the one that it is a part of is a conflict. */
   readonly askedBy?: string | undefined;
 }
 
-export function isConflict({ cluster, hostId, conflictsWith, askedBy }: Claimant, other: RunningOperation): boolean {
-  const isOnCluster = worksOn(other, [cluster.clusterId, hostId]);
-  const isSameCluster = other.kind === 'labDown' ? cluster.origin === 'lab' : isOnCluster;
-  return isSameCluster && other.operationId !== askedBy && (conflictsWith?.(other) ?? true);
-}
-
-function worksOn({ clusterId, reserves = [] }: RunningOperation, ids: readonly (string | undefined)[]): boolean {
-  return [clusterId, ...reserves].some((id) => id !== null && ids.includes(id));
+export function isConflict({ cluster, touches = {}, askedBy }: Claimant, other: RunningOperation): boolean {
+  const { needs, hostId, reserves = [] } = touches;
+  const isThere = [other.clusterId, ...other.reserves].some(
+    (id) => id && [cluster?.clusterId, hostId, ...reserves].includes(id),
+  );
+  const isChanged = (part: ClusterPart) =>
+    other.changes.includes(part) || (part.startsWith('node ') && other.changes.includes('nodes'));
+  const endsLab = other.kind === 'labDown' && cluster?.origin === 'lab';
+  return (isThere || endsLab) && other.operationId !== askedBy && (needs?.some(isChanged) ?? true);
 }
 
 /** The oldest running operation that is in the way. */
@@ -35,32 +50,22 @@ export function conflictOf(operations: Pick<Operations, 'running'>, claimant: Cl
 /** For the refusals of a preview. */
 export function conflictRefusals(operations: Pick<Operations, 'running'>, claimant: Claimant): string[] {
   const other = conflictOf(operations, claimant);
-  return other === null ? [] : [`"${other.title}" is still running; wait for its end.`];
+  return other === null ? [] : [sayRunning(other)];
 }
+
+export const sayRunning = ({ title }: Operation) => `"${title}" is still running; wait for its end.`;
 
 /** Throws FailureError `busy`. */
 export function refuseConflict(operations: Pick<Operations, 'running'>, claimant: Claimant): void {
   const other = conflictOf(operations, claimant);
-  if (other === null) return;
-  throw new FailureError({
-    kind: 'busy',
-    message: `${claimant.cluster.name} is being worked on: ${other.title}.`,
-    nextStep: 'Wait until that has ended.',
-  });
+  if (other !== null) throw busy(other, claimant.cluster);
 }
 
-/** Throws FailureError `busy` if an operation runs on one of these hosts or clusters, or is of one of the `kinds`. */
-export function refuseWorkOn(
-  operations: Pick<Operations, 'running'>,
-  ids: readonly string[],
-  kinds: readonly Operation['kind'][] = [],
-): void {
-  const other = operations.running().find((one) => worksOn(one, ids) || kinds.includes(one.kind));
-  if (other === undefined) return;
-  throw new FailureError({
+export function busy({ title }: Operation, cluster: Claimant['cluster']): FailureError {
+  return new FailureError({
     kind: 'busy',
-    message: `An operation is running: ${other.title}.`,
-    nextStep: 'Wait until it has ended, or stop it.',
+    message: cluster ? `${cluster.name} is being worked on: ${title}.` : `An operation is running: ${title}.`,
+    nextStep: cluster ? 'Wait until that has ended.' : 'Wait until it has ended, or stop it.',
   });
 }
 

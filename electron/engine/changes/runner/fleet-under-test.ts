@@ -4,12 +4,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { onTestFinished } from 'vitest';
+import type { AnyConsent } from '../../../contract/consent.ts';
+import type { Failure } from '../../../contract/model.ts';
 import { observedExample } from '../../monitoring/status/observed-example.ts';
 import { Audit } from '../../state/audit/audit.ts';
+import { failureOf } from '../../state/failures/failure.ts';
 import { Operations } from '../../state/operations/operations.ts';
 import { storedClusterSchema } from '../../state/store/records.ts';
 import { FleetStore } from '../../state/store/store.ts';
-import type { FleetContext } from './fleet-change.ts';
+import { ScriptedCluster } from '../actions/cluster-under-test.ts';
+import { admit } from './admission.ts';
+import { type AnyOutline, type RunnerContext } from './change.ts';
 
 export function fleetContext(clock = () => 1) {
   const dir = mkdtempSync(join(tmpdir(), 'synod-change-'));
@@ -22,8 +27,18 @@ export function fleetContext(clock = () => 1) {
     rmSync(dir, { recursive: true });
   });
   const newLock = () => ({ release: async () => {} });
-  const unused = {} as Pick<FleetContext, 'port' | 'nodes'>;
+  const unused = {} as Pick<RunnerContext, 'port' | 'nodes' | 'newClaim' | 'refuseWhileHeld'>;
   return { ...unused, ...services, store, operations, audit: new Audit({ ...services, store }), newLock };
+}
+
+/** How the call would fail with this consent, once the name is typed. */
+export function callFailure(plan: Pick<AnyOutline, 'refusals' | 'consent'>, consent?: AnyConsent): Failure | undefined {
+  const parts = { nodes: new ScriptedCluster({ voters: 3 }) } as unknown as RunnerContext;
+  try {
+    return void admit(parts, { refusals: plan.refusals, consent: plan.consent } as AnyOutline, { consent });
+  } catch (error) {
+    return failureOf(error);
+  }
 }
 
 export const storedExample = storedClusterSchema.parse({

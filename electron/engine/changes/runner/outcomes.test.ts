@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { joinOutcomes, midway, resultOf } from './runner.ts';
+import { joinOutcomes, midway, resultOf } from './outcomes.ts';
 
 it.each(['no answer', 'no answer.'])('ends the cause with a full stop before it says what is done: %s', (cause) => {
-  const failed = midway(new Error(cause), { done: 'node-4 is a learner.', wayOn: 'Then add it again.' });
+  const failed = midway(new Error(cause), 'node-4 is a learner.', 'Then add it again.');
   expect(failed).toMatchObject({ message: 'no answer. node-4 is a learner.' });
 });
 

@@ -1,24 +1,51 @@
-/** The one loop over a plan's steps. */
-import type { Logger } from 'pino';
-import type { OperationRun } from '../../state/operations/operations.ts';
-import type { RunnerContext, Step } from './change.ts';
+import { type AnyOutline, type AnyPlan, type AnyWork, type Step, UNKNOWN } from './change.ts';
+import { consentOf, refuseOutdated } from './consent.ts';
+import { trackProgress } from './progress.ts';
+import { stopVoter } from './stop-voter.ts';
 
-interface Listed<Work> extends Pick<Step<RunnerContext>, 'title' | 'says' | 'saysOnHosts' | 'rows'> {
-  readonly applies?: (work: Work) => boolean;
-}
-
-/** Announces the rows, and logs each step before `runStep` gets it. The simulated fleet kills consoles by that log. */
-export async function runSteps<Work extends { parts: { log: Logger }; run: OperationRun }, One extends Listed<Work>>(
-  work: Work,
-  { steps, ...names }: { change: string; cluster: string | undefined; steps: readonly One[] },
-  runStep: (step: One) => unknown,
-): Promise<void> {
-  const { log } = work.parts;
-  log.debug({ ...names, steps: steps.map(({ title }) => title) }, 'plan of a change');
-  work.run.announce(steps.flatMap(({ rows = [] }) => rows));
+/** The one loop over steps. The simulated fleet kills consoles by its log. */
+export async function runSteps(
+  work: AnyWork,
+  { name, plan }: { name: string; plan: AnyOutline },
+  onDone?: (sentence: string) => void,
+) {
+  const { parts, cluster, run, claim } = work;
+  const { steps, lock } = plan;
+  const names = { change: name, cluster: cluster?.name };
+  parts.log.debug({ ...names, steps: steps.map(({ title }) => title) }, 'plan of a change');
+  run.announce(steps.flatMap(({ rows = [] }) => rows));
+  const noteProgress = trackProgress(work, plan);
+  let isChanging = false;
   for (const step of steps) {
     if (step.applies?.(work) === false) continue;
-    log.debug({ ...names, step: step.title }, 'step of a change');
-    await runStep(step);
+    parts.log.debug({ ...names, step: step.title }, 'step of a change');
+    if (step.risk !== 'none') {
+      run.signal.throwIfAborted();
+      if (!isChanging) await beforeFirstChange(work, plan);
+      isChanging = true;
+      if (takesLock(lock) && lock !== 'byStep') await claim.take();
+    }
+    await step.checkConsent?.(work);
+    if ((await runStep(work, step)) === UNKNOWN) return;
+    if (isChanging) noteProgress(step);
+    if (step.done) onDone?.(typeof step.done === 'function' ? step.done() : step.done);
   }
+}
+
+export function takesLock(lock: AnyPlan['lock']) {
+  return lock !== 'respect' && lock !== 'ignore';
+}
+
+async function beforeFirstChange({ parts, cluster, consent }: AnyWork, { lock }: AnyOutline): Promise<void> {
+  if (cluster === null || lock === 'ignore') return;
+  if (lock === 'respect') await parts.refuseWhileHeld(cluster);
+  if (consent !== undefined) refuseOutdated(consent, parts.nodes.status(cluster.clusterId));
+}
+
+function runStep(work: AnyWork, step: Step<AnyWork>): unknown {
+  const { parts, cluster, run } = work;
+  if (step.stops === undefined) return step.run(work);
+  if (cluster === null) throw new Error('only a change of a cluster can stop its nodes');
+  const consent = work.consent ?? consentOf(parts.nodes.status(cluster.clusterId), { outage: false });
+  return stopVoter(parts.nodes, { ...step.stops, consent, signal: run.signal }, async () => step.run(work));
 }

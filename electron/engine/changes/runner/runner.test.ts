@@ -8,11 +8,20 @@ import { advice } from '../../state/failures/pure/advice.ts';
 import { type StoredCluster } from '../../state/store/records.ts';
 import { down, ScriptedCluster } from '../actions/cluster-under-test.ts';
 import { planChange, previewOfPlan } from './admission.ts';
-import type { Accepted, Change, ClaimRequest, Lock, Plan, RunnerContext, Step } from './change.ts';
+import {
+  type Accepted,
+  type Change,
+  type ClaimRequest,
+  type Lock,
+  type Plan,
+  type RunnerContext,
+  type Step,
+  type Work,
+} from './change.ts';
 import { presentFacts } from './consent.ts';
 import { fleetContext, storedExample as stored } from './fleet-under-test.ts';
+import { midway } from './outcomes.ts';
 import { beginChange, runChange, runNested } from './runner.ts';
-import { beginSlowChange, type SlowChange } from './slow-change.ts';
 
 const { clusterId } = stored;
 const failure = (kind: 'noQuorum' | 'lockLost' | 'lockedByOther' | 'noAuthorityKey' | 'consentOutdated') =>
@@ -59,8 +68,12 @@ function lockFor(run: Lock['run']): Lock {
   return lock;
 }
 
-type Part = Partial<Plan<RunnerContext>>;
-const step = (title: string, risk: Step<RunnerContext>['risk'], more: Partial<Step<RunnerContext>> = {}) => ({
+type Part = Partial<Plan<RunnerContext>> & { refusesConflicts?: true };
+const step = (
+  title: string,
+  risk: Step<Work<RunnerContext>>['risk'],
+  more: Partial<Step<Work<RunnerContext>>> = {},
+) => ({
   title,
   risk,
   run: () => cluster.happened.push(title),
@@ -81,7 +94,15 @@ const change: Change<Part, null, RunnerContext> = {
 };
 
 async function run(order: Part, accepted: Accepted = {}): Promise<Operation> {
-  return parts.operations.settled((await beginChange(parts, change, { ...accepted, order })).operationId);
+  return parts.operations.settled(
+    (
+      await beginChange(
+        parts,
+        { ...change, ...(order.refusesConflicts && { refusesConflicts: true }) },
+        { ...accepted, order },
+      )
+    ).operationId,
+  );
 }
 
 /** The failure of the call. Nothing may have happened. */
@@ -122,8 +143,7 @@ describe('steps', () => {
   it.each<[Part, string]>([
     [{ lock: 'respect' }, 'looks for a lock,first,second'],
     [{ lock: 'ignore' }, 'first,second'],
-    [{ needsLock: () => false }, 'first,second'],
-    [{ needsLock: () => cluster.happened.includes('first') }, 'first,locks,second,records Done.'],
+    [{ lock: 'byStep' }, 'first,second'],
   ])('take no lock that the plan does not need: %o', async (part, happened) => {
     await run({ ...part, steps: [step('first', 'changesHost'), step('second', 'changesHost')] });
     expect(cluster.happened.join()).toBe(happened);
@@ -175,8 +195,13 @@ describe('the call fails, and nothing happens,', () => {
     });
   });
 
-  it('with an obstacle', async () => {
-    expect(await refusal({ obstacle: failure('noAuthorityKey') })).toMatchObject({ kind: 'noAuthorityKey' });
+  it('with a refusal of its own kind, which the preview shows too', async () => {
+    const { plan } = await planChange(parts, change, { order: { refusals: [failure('noAuthorityKey')] } });
+    expect(previewOfPlan(plan)).toMatchObject({
+      refusals: ['It is noAuthorityKey. Look.'],
+      failure: { kind: 'noAuthorityKey' },
+    });
+    expect(await refusal({ refusals: [failure('noAuthorityKey')] })).toMatchObject({ kind: 'noAuthorityKey' });
   });
 
   it('until the name is typed', async () => {
@@ -206,26 +231,26 @@ describe('the call fails, and nothing happens,', () => {
   it('beside another operation on the cluster', async () => {
     const { operationId } = other();
     expect(await refusal({})).toMatchObject({ kind: 'busy', message: 'orders is being worked on: Back up.' });
-    expect(await refusal({ conflictsWith: ({ kind }) => kind === 'clusterBackup' })).toMatchObject({ kind: 'busy' });
-    expect(await refusal({ previewsConflicts: true, refusals: ['No.'] })).toMatchObject({
+    expect(await refusal({ touches: { needs: ['node n-1'] } })).toMatchObject({ kind: 'busy' });
+    expect(await refusal({ refusesConflicts: true, refusals: ['No.'] })).toMatchObject({
       kind: 'refused',
       message: '"Back up" is still running; wait for its end. No.',
     });
-    expect(await refusal({ conflictsWith: ({ kind }) => kind === 'failover' })).toBeNull();
-    expect(await refusal({ previewsConflicts: true }, { askedBy: operationId })).toBeNull();
+    expect(await refusal({ touches: { needs: ['data'] } })).toBeNull();
+    expect(await refusal({ refusesConflicts: true }, { askedBy: operationId })).toBeNull();
   });
 
   it('while its lab is taken down, but not beside work on other clusters', async () => {
     other({ clusterId: 'c-00000009' });
     other({ kind: 'labDown' });
     expect(await refusal({ cluster: { ...stored, origin: 'lab' } })).toMatchObject({ kind: 'busy' });
-    expect(await refusal({ previewsConflicts: true })).toBeNull();
+    expect(await refusal({ refusesConflicts: true })).toBeNull();
   });
 
   it('beside an unfinished order, unless the plan has judged that', async () => {
     lifecycle = 'destroying';
     expect(await refusal({})).toMatchObject({ kind: 'unfinishedChange', nextStep: expect.stringContaining('Destroy') });
-    expect(await refusal({ previewsConflicts: true })).toMatchObject({ kind: 'refused' });
+    expect(await refusal({ refusesConflicts: true })).toMatchObject({ kind: 'refused' });
     expect(await refusal({ unfinished: 'judged' })).toBeNull();
   });
 
@@ -269,13 +294,10 @@ describe('the consent is checked again', () => {
     expect(await run({ steps }, { consent: presentFacts(cluster.status()) })).toMatchObject({ state: 'succeeded' });
   });
 
-  it('before each step that stops a voter or touches data', async () => {
-    const steps = [step('a', 'none'), step('b', 'changesHost'), step('c', 'stopsVoter'), step('d', 'touchesData')];
-    const checkConsent: Part['checkConsent'] = async (_, { title }) => {
-      if (title === 'd') throw failure('consentOutdated');
-      cluster.happened.push('holds');
-    };
-    await run({ steps, checkConsent });
+  it('before each step that has a check of its own', async () => {
+    const holds = step('c', 'stopsVoter', { checkConsent: () => cluster.happened.push('holds') });
+    const outdated = step('d', 'touchesData', { checkConsent: () => Promise.reject(failure('consentOutdated')) });
+    await run({ steps: [step('a', 'none'), step('b', 'changesHost'), holds, outdated] });
     expect(cluster.happened.join()).toBe('a,locks,b,holds,c,records It is consentOutdated.');
   });
 
@@ -298,12 +320,13 @@ describe('the consent is checked again', () => {
 describe('a failure', () => {
   const fails = (error: unknown) => step('fails', 'changesHost', { run: fail(error) });
   const wayOn = advice('Run it again.', { kind: 'applyPlan', cluster: 'orders' });
+  const saysWayOn: Part = { onFailure: (_, error, done) => midway(error, done, wayOn) };
 
   it('says what was done last and how to go on, on the hosts and in the audit log too', async () => {
     const first = [step('a', 'none', { done: 'One is done.' }), step('b', 'none', { done: () => 'Two are done.' })];
     const steps = [...first, step('c', 'none'), fails(failure('noQuorum')), step('d', 'none')];
     const message = 'It is noQuorum. Two are done.';
-    expect((await run({ steps, wayOn, hash: 'abc' }, { why: 'old' })).failure).toMatchObject({
+    expect((await run({ steps, ...saysWayOn, audit: { plan: 'abc' } }, { why: 'old' })).failure).toMatchObject({
       kind: 'noQuorum',
       message,
       nextStep: 'Look. Run it again.',
@@ -317,11 +340,15 @@ describe('a failure', () => {
 
   it('stays as it is if the plan knows no way on', async () => {
     const steps = [step('a', 'none', { done: 'One is done.' }), fails(failure('noQuorum'))];
-    expect((await run({ steps, wayOn: () => null })).failure?.message).toBe('It is noQuorum.');
+    expect((await run({ steps, onFailure: (_, error, done) => midway(error, done, null) })).failure?.message).toBe(
+      'It is noQuorum.',
+    );
   });
 
   it('claims nothing before anything was done', async () => {
-    expect((await run({ steps: [fails(failure('noQuorum'))], wayOn })).failure).toMatchObject({ nextStep: 'Look.' });
+    expect((await run({ steps: [fails(failure('noQuorum'))], ...saysWayOn })).failure).toMatchObject({
+      nextStep: 'Look.',
+    });
   });
 
   it('by a stop is unknown, with the way on', async () => {
@@ -329,7 +356,7 @@ describe('a failure', () => {
       done: 'One is done.',
       run: (work) => void parts.operations.stop(work.run.operationId),
     });
-    expect(await run({ steps: [stops, step('b', 'changesHost')], wayOn })).toMatchObject({
+    expect(await run({ steps: [stops, step('b', 'changesHost')], ...saysWayOn })).toMatchObject({
       state: 'unknown',
       failure: { kind: 'stoppedMidway', message: 'One is done.', nextStep: 'Run it again.' },
     });
@@ -368,20 +395,22 @@ it('only the success of the change that ends a stored order clears it', async ()
 it('a success that cannot be recorded on the hosts is a failure, and the plan is told', async () => {
   const succeed = () => Promise.reject(failure('lockLost'));
   parts = { ...parts, newClaim: (_, at) => ({ ...lockFor(at.run), succeed }) };
-  const ended = await run({ onUnrecorded: () => void cluster.happened.push('is told') });
+  const ended = await run({ onFailure: (_, error) => (cluster.happened.push('is told'), error) });
   expect(ended.failure?.kind).toBe('lockLost');
   expect(cluster.happened).toContain('is told');
 });
 
 describe('a slow change', () => {
-  const slow: SlowChange<Part, null, RunnerContext> = {
+  const slow: Change<Part, null, RunnerContext> = {
     ...change,
-    outline: () => change.plan({ steps: [step('checks', 'none')] }, null),
+    planLater: {
+      outline: () => change.plan({ steps: [step('checks', 'none')] }, null),
+      row: { step: 'Read', detail: () => 'all disks' },
+    },
     observe: async () => (cluster.happened.push('reads'), null),
-    row: { step: 'Read', detail: () => 'all disks' },
   };
   const runSlow = async (order: Part) =>
-    parts.operations.settled((await beginSlowChange(parts, slow, { order })).operationId);
+    parts.operations.settled((await beginChange(parts, slow, { order })).operationId);
 
   it('reads its facts within its operation, before it takes the lock', async () => {
     expect(await runSlow({})).toMatchObject({ state: 'succeeded', steps: [{ step: 'Read', detail: 'all disks' }] });
@@ -390,7 +419,7 @@ describe('a slow change', () => {
 
   it.each<[string, Part]>([
     ['refused', { refusals: ['No.'] }],
-    ['consentOutdated', { obstacle: failure('consentOutdated') }],
+    ['consentOutdated', { refusals: [failure('consentOutdated')] }],
   ])('changes nothing if its plan says %s', async (kind, order) => {
     expect((await runSlow(order)).failure?.kind).toBe(kind);
     expect(cluster.happened.join()).toBe('checks,reads');

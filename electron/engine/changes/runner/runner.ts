@@ -2,177 +2,135 @@
  * Runs every change: admits it, starts its operation, takes the lock before the first step that changes a host, checks
  * the consent again before each risky step, and records the result in the audit log and on the hosts.
  */
-import type { Consent } from '../../../contract/consent.ts';
 import type { Operation } from '../../../contract/model.ts';
-import { FailureError, failureOf, isAbort } from '../../state/failures/failure.ts';
-import { type Advice, asNextStep, joined, nextStepOf, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
-import { asSentence } from '../../state/failures/pure/wording.ts';
-import type { OperationRun, StepResult } from '../../state/operations/operations.ts';
-import { admit, planChange, type Request } from './admission.ts';
-import type { Change, LockNeeds, Outcome, OuterLock, Plan, RunnerContext, Step, Work } from './change.ts';
-import { consentOf, refuseOutdated } from './consent.ts';
-import { runSteps } from './run-steps.ts';
-import { stopVoter } from './stop-voter.ts';
-
-interface Admitted<Context extends RunnerContext> {
-  readonly name: string;
-  readonly plan: Plan<Context>;
-  readonly consent: Consent | undefined;
-  readonly why: string | null;
-  readonly outer?: OuterLock | undefined;
-}
+import { failureOf, isAbort } from '../../state/failures/failure.ts';
+import type { OperationRun } from '../../state/operations/operations.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
+import { admit, type Job, jobOf, observeAndPlan, type Request, withConflicts } from './admission.ts';
+import {
+  type AnyOutline,
+  type AnyPlan,
+  type AnyWork,
+  type Change,
+  type Lock,
+  type Outcome,
+  type OuterLock,
+  type RunnerContext,
+  type Work,
+} from './change.ts';
+import { resultOf } from './outcomes.ts';
+import { finish, markInterrupted } from './progress.ts';
+import { runSteps, takesLock } from './run-steps.ts';
 
 /** Returns without waiting for the operation. Throws the errors of `observe` and `admit`. */
-export async function beginChange<Order, Facts, Context extends RunnerContext>(
+export async function beginChange<Order, Facts, Context extends RunnerContext, Cluster extends StoredCluster | null>(
   parts: Context,
-  change: Change<Order, Facts, Context>,
+  change: Change<Order, Facts, Context, Cluster>,
   request: Request<Order>,
 ): Promise<Operation> {
-  const { plan } = await planChange(parts, change, request);
-  const { why = null, outer, askedBy } = request;
-  const admitted = { name: change.name, plan, consent: admit(parts, plan, request), why, outer };
-  const { kind, title, cluster, nodeId = null } = plan;
-  return parts.operations.begin(
-    { kind, title, clusterId: cluster.clusterId, nodeId, partOf: outer && askedBy },
-    (run) => underLock(parts, admitted, run),
-  );
+  const job = jobOf(change, request);
+  const plan = await (job.change.planLater?.outline(parts, request.order) ?? planOf(parts, job));
+  const consent = admit(parts, withConflicts(parts, plan, job), request);
+  const { kind, title, cluster, nodeId = null, touches } = plan;
+  const partOf = request.outer && request.askedBy;
+  const spec = { ...touches, kind, title, clusterId: cluster?.clusterId ?? null, nodeId, partOf };
+  return parts.operations.begin(spec, (run) => underLock({ parts, run, consent }, job, plan));
 }
 
 /** Runs a change, with a lock of its own, as part of the operation `run`. */
 export async function runChange<Order, Facts, Context extends RunnerContext>(
   parts: Context,
   change: Change<Order, Facts, Context>,
-  { run, ...given }: Request<Order> & { readonly run: OperationRun },
+  { run, ...request }: Request<Order> & { readonly run: OperationRun },
 ): Promise<Outcome> {
-  const request = { ...given, askedBy: run.operationId };
-  const { plan } = await planChange(parts, change, request);
-  const consent = admit(parts, plan, request);
-  return underLock(parts, { name: change.name, plan, consent, why: request.why ?? null }, run);
+  const job = jobOf(change, { ...request, askedBy: run.operationId });
+  const plan = await planOf(parts, job);
+  return underLock({ parts, run, consent: admit(parts, withConflicts(parts, plan, job), request) }, job, plan);
 }
 
-/** Runs a change as a step of another one, under that one's lock. */
+/** Runs a change as a step of another one, which has the lock and keeps other changes out. */
 export async function runNested<Order, Facts, Context extends RunnerContext>(
-  outer: Work<Context>,
+  work: Work<Context>,
   change: Change<Order, Facts, Context>,
-  given: Request<Order>,
+  request: Request<Order>,
 ): Promise<Outcome> {
-  const request = { ...given, askedBy: outer.run.operationId };
-  const { plan } = await planChange(outer.parts, change, request);
-  const consent = admit(outer.parts, plan, request);
-  return carryOut({ ...outer, cluster: plan.cluster, consent }, change.name, plan);
+  const { plan, consent } = await planWithin(work, jobOf(change, request));
+  return carryOut({ ...work, cluster: plan.cluster, consent }, change.name, plan);
 }
 
-/** The outcome of a change that was one row of an operation. */
-export function resultOf(outcome: Outcome): StepResult {
-  return typeof outcome === 'string'
-    ? { state: 'succeeded', detail: outcome }
-    : { state: 'unknown', detail: outcome.outcome };
+async function planOf(parts: RunnerContext, job: Job): Promise<AnyPlan> {
+  return (await observeAndPlan(parts, job)).plan;
 }
 
-/** Unknown if one of them is. */
-export function joinOutcomes(outcomes: readonly Outcome[]): Outcome {
-  const outcome = outcomes.map((one) => (typeof one === 'string' ? one : one.outcome)).join(' ');
-  return outcomes.every((one) => typeof one === 'string') ? outcome : { state: 'unknown', outcome };
+async function planWithin(work: AnyWork, { change, request }: Job) {
+  const row = change.planLater?.row;
+  const read = async () => {
+    const facts = await change.observe(work.parts, request.order, work);
+    const plan = change.plan(request.order, facts);
+    const consent = admit(work.parts, plan, request);
+    return { state: 'succeeded', detail: row?.detail(facts) ?? null, plan, consent } as const;
+  };
+  return row ? work.run.step({ hostId: null, host: null, step: row.step }, read) : read();
 }
 
-function underLock<Context extends RunnerContext>(
-  parts: Context,
-  { name, plan, consent, why, outer }: Admitted<Context>,
-  run: OperationRun,
-): Promise<Outcome> {
-  const { kind, recordedAs: title = plan.title, cluster, lock, hash = null } = plan;
-  const entry = { operationId: run.operationId, kind, title, cluster: cluster.name, why, plan: hash };
-  const endsOrder = plan.unfinished === 'ends';
-  return parts.audit.of(entry, async (log) => {
-    const needs = isTaken(lock) ? lock : 'majority';
-    const claim = parts.newClaim(
-      { cluster, kind, title, needs, endsOrder },
-      { run, log, outer },
-    ) as Work<Context>['claim'];
-    const work = { parts, cluster, claim, run: claim.run, log, consent };
+function underLock(
+  { parts, run, consent }: Pick<AnyWork, 'parts' | 'run' | 'consent'>,
+  job: Job,
+  admitted: AnyOutline,
+) {
+  const { cluster, lock, unfinished } = admitted;
+  const { operationId } = run;
+  const { why = null, outer } = job.request;
+  const { name, planLater } = job.change;
+  const { kind, title, plan: hash = null } = { ...admitted, ...admitted.audit };
+  return parts.audit.of({ operationId, kind, title, cluster: cluster?.name ?? null, why, plan: hash }, async (log) => {
+    const needs = lock === 'byStep' || !takesLock(lock) ? 'majority' : lock;
+    const claim: Lock & { shared?: OuterLock } = cluster
+      ? parts.newClaim({ cluster, kind, title, needs, endsOrder: unfinished === 'ends' }, { run, log, outer })
+      : lockForParts(parts.newLock(title, { run, log }), run);
+    const asPart = { askedBy: operationId, outer: claim.shared, why };
+    const work = { parts, cluster, claim, run: claim.run, log, consent, asPart };
     try {
-      const outcome = await carryOut(work, name, plan);
-      await claim.succeed(typeof outcome === 'string' ? outcome : outcome.outcome).catch((error: unknown) => {
-        plan.onUnrecorded?.(work);
-        throw error;
-      });
+      if (planLater) await runSteps(work, { name, plan: admitted });
+      const planned = planLater ? await planWithin(work, job) : { plan: admitted as AnyPlan, consent };
+      const outcome = await carryOut(
+        { ...work, consent: planned.consent, cluster: planned.plan.cluster },
+        name,
+        planned.plan,
+      );
+      await claim.succeed(resultOf(outcome).detail).catch((error: unknown) => fail(work, planned.plan, { error }));
       // Last of all: from here on, the same command is a new order.
-      if (endsOrder) parts.store.putCluster({ ...parts.store.cluster(cluster.clusterId), order: undefined });
+      if (typeof outcome === 'string') finish(parts.store, planned.plan);
       return outcome;
     } catch (error) {
       const cause = claim.loss ?? error;
-      await claim.fail(failureOf(cause).message);
+      if (cluster && takesLock(lock)) markInterrupted(parts.store, cluster.clusterId);
+      await claim.fail(failureOf(cause).message, isAbort(cause));
       throw cause;
     }
   });
 }
 
-/** Runs the steps of a plan that was admitted. */
-export async function carryOut<Context extends RunnerContext>(
-  work: Work<Context>,
-  name: string,
-  plan: Plan<Context>,
-): Promise<Outcome> {
-  const { cluster, run } = work;
+/** A change without a cluster records nothing. Its parts take the lock, and its end releases it. */
+function lockForParts(shared: OuterLock, run: OperationRun) {
+  const release = () => shared.release();
+  return { shared, run, isTaken: false, loss: null, take: async () => {}, succeed: release, fail: release };
+}
+
+async function carryOut(work: AnyWork, name: string, plan: AnyPlan): Promise<Outcome> {
   let done: string | undefined;
-  let isChanging = false;
   try {
-    await runSteps(work, { change: name, cluster: cluster.name, steps: plan.steps }, async (step) => {
-      if (step.risk !== 'none') {
-        run.signal.throwIfAborted();
-        if (!isChanging) await beforeFirstChange(work, plan);
-        isChanging = true;
-        if (isTaken(plan.lock) && plan.needsLock?.(work) !== false) await work.claim.take();
-      }
-      await runStep(work, plan, step);
-      done = typeof step.done === 'function' ? step.done(work) : (step.done ?? done);
-    });
+    await runSteps(work, { name, plan }, (sentence) => (done = sentence));
     return await plan.outcome(work);
   } catch (error) {
-    const wayOn = done !== undefined && (typeof plan.wayOn === 'function' ? plan.wayOn(work, error) : plan.wayOn);
-    const told = done !== undefined && wayOn ? midway(error, { done, wayOn }) : error;
-    throw plan.onFailure ? await plan.onFailure(work, told) : told;
+    return fail(work, plan, { error, done });
   }
 }
 
-function isTaken(lock: Plan<RunnerContext>['lock']): lock is LockNeeds {
-  return lock !== 'respect' && lock !== 'ignore';
-}
-
-async function beforeFirstChange<Context extends RunnerContext>(
-  { parts, cluster, consent }: Work<Context>,
-  { lock }: Plan<Context>,
-): Promise<void> {
-  if (lock === 'respect') await parts.refuseWhileHeld(cluster);
-  if (consent !== undefined && lock !== 'ignore') refuseOutdated(consent, parts.nodes.status(cluster.clusterId));
-}
-
-async function runStep<Context extends RunnerContext>(
-  work: Work<Context>,
-  plan: Plan<Context>,
-  step: Step<Context>,
-): Promise<void> {
-  const { parts, cluster, run } = work;
-  if (step.risk === 'stopsVoter' || step.risk === 'touchesData') await plan.checkConsent?.(work, step);
-  if (step.stops === undefined) return void (await step.run(work));
-  const consent = work.consent ?? consentOf(parts.nodes.status(cluster.clusterId), { outage: false });
-  await stopVoter(parts.nodes, { ...step.stops, consent, signal: run.signal }, async () => step.run(work));
-}
-
-/** Adds to a failure what was already done and how to go on. */
-export function midway(error: unknown, { done, wayOn }: { done: string; wayOn: Advice }): unknown {
-  // An abort stays one, because then the operation ends as unknown.
-  if (isAbort(error))
-    return Object.assign(new Error(done, { cause: error }), {
-      name: 'AbortError',
-      kind: 'stoppedMidway',
-      nextStep: textOf(wayOn),
-      ...remediesOf([wayOn]),
-    });
-  const failure = failureOf(error);
-  const message = `${asSentence(failure.message)} ${done}`;
-  return new FailureError(
-    { ...failure, message, ...asNextStep(joined([nextStepOf(failure), wayOn])) },
-    { cause: error },
-  );
+async function fail(
+  work: AnyWork,
+  plan: AnyPlan,
+  { error, done }: { error: unknown; done?: string | undefined },
+): Promise<never> {
+  throw plan.onFailure ? await plan.onFailure(work, error, done) : error;
 }

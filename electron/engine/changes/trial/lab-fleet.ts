@@ -19,8 +19,9 @@ import { apply } from '../clusters/provisioning.ts';
 import { destroy } from '../install/cluster/removal.ts';
 import { type ProvisioningParts, WHOLE } from '../install/cluster/rollout.ts';
 import { forgetLeftIn } from '../members/returned-host.ts';
-import { refuseWorkOn } from '../runner/conflicts.ts';
-import { resultOf, runChange } from '../runner/runner.ts';
+import { refuseConflict } from '../runner/conflicts.ts';
+import { resultOf } from '../runner/outcomes.ts';
+import { runChange } from '../runner/runner.ts';
 import { placesOf } from './lab-scope.ts';
 
 const CLUSTER_NAME = 'demo';
@@ -53,13 +54,13 @@ export async function viewLab(parts: LabParts): Promise<z.infer<typeof labStatus
 function refuseUnlessReady(parts: LabParts): void {
   if (hostObstacle !== null) throw new FailureError({ kind: 'noLab', ...hostObstacle });
   const ofLab = parts.store.listClusters().flatMap((one) => (one.origin === 'lab' ? one.clusterId : []));
-  refuseWorkOn(parts.operations, ofLab, ['labUp', 'labDown']);
+  refuseConflict(parts.operations, { cluster: null, touches: { reserves: ['lab', ...ofLab] } });
 }
 
 export function beginLabUp(parts: LabParts, hosts: number): Operation {
   refuseUnlessReady(parts);
   const title = `Start ${hosts} hosts on this computer`;
-  return parts.operations.begin({ kind: 'labUp', title }, async (run) => {
+  return parts.operations.begin({ kind: 'labUp', title, reserves: ['lab'] }, async (run) => {
     const added = await bringUp(parts, hosts, run);
     return `${added.length} hosts run on this computer.`;
   });
@@ -69,7 +70,7 @@ export function beginLabUp(parts: LabParts, hosts: number): Operation {
 export function beginTrial(parts: LabParts, nodes: number): Operation {
   refuseUnlessReady(parts);
   const title = `Try it on this computer with ${nodes} ${nodes === 1 ? 'node' : 'nodes'}`;
-  return parts.operations.begin({ kind: 'labUp', title }, async (run) => {
+  return parts.operations.begin({ kind: 'labUp', title, reserves: ['lab'] }, async (run) => {
     const hosts = await bringUp(parts, nodes, run);
     const existing = parts.store.listClusters().find((one) => one.origin === 'lab' && one.lifecycle !== 'destroying');
     const hostIds = hosts.slice(0, nodes).map((host) => host.hostId);
@@ -143,7 +144,7 @@ async function addHost(
 export function beginLabDown(parts: LabParts): Operation {
   refuseUnlessReady(parts);
   const title = 'Remove the hosts on this computer';
-  return parts.operations.begin({ kind: 'labDown', title }, (run) => takeDown(parts, run));
+  return parts.operations.begin({ kind: 'labDown', title, reserves: ['lab'] }, (run) => takeDown(parts, run));
 }
 
 async function takeDown(parts: LabParts, run: OperationRun): Promise<string> {

@@ -121,7 +121,7 @@ export class Drills {
     const nodes = await this.#probedNodes(clusterId);
     const preview = this.check(order);
     refuseUnlessAllowed(preview, order, store.cluster(clusterId).name);
-    const spec = { kind: 'drillRun', title: `Drill ${preview.name}`, clusterId } as const;
+    const spec = { kind: 'drillRun', title: `Drill ${preview.name}`, clusterId, changes: [] } as const;
     const operation = operations.begin(spec, async (run) => {
       await refuseWhileHeld(store.cluster(clusterId));
       const running = this.#start(run.operationId, { ...order, latencies: preview.latencies }, nodes);

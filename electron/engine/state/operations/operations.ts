@@ -52,6 +52,10 @@ export interface OperationRun {
   step<R extends StepResult>(name: StepName, action: (report: StepReport) => Promise<R>): Promise<R>;
 }
 
+/** `members`: which nodes there are, and what is installed. `nodes`: whether they run. `node ID`: whether one runs. */
+export type ClusterPart = 'members' | 'nodes' | `node ${string}` | 'leader' | 'data';
+export const ALL_BUT_DATA: readonly ClusterPart[] = ['members', 'nodes', 'leader'];
+
 export interface OperationSpec {
   readonly kind: Operation['kind'];
   readonly title: string;
@@ -59,15 +63,18 @@ export interface OperationSpec {
   readonly nodeId?: string | null;
   /** Ids of the hosts and clusters that it keeps other changes away from, without naming them. */
   readonly reserves?: readonly string[];
+  /** Missing: all but the data. */
+  readonly changes?: readonly ClusterPart[];
   /** The running operation that this one is a part of. That one reserves the cluster until its own end. */
   readonly partOf?: string | undefined;
 }
 
-export type RunningOperation = Operation & Pick<OperationSpec, 'reserves' | 'partOf'>;
+export type RunningOperation = Operation & Pick<Entry, 'reserves' | 'changes' | 'partOf'>;
 
 interface Entry extends Pick<OperationSpec, 'partOf'> {
   readonly operation: Operation;
   readonly reserves: string[];
+  readonly changes: readonly ClusterPart[];
   readonly abort: AbortController;
   done: Promise<void>;
 }
@@ -111,8 +118,8 @@ export class Operations {
     };
     this.#store.putOperation(operation);
     const abort = new AbortController();
-    const { partOf, reserves = [] } = spec;
-    const entry = { operation, partOf, reserves: [...reserves], abort, done: Promise.resolve() };
+    const { partOf, reserves = [], changes = ALL_BUT_DATA } = spec;
+    const entry = { operation, partOf, changes, reserves: [...reserves], abort, done: Promise.resolve() };
     if (partOf && spec.clusterId) this.#running.get(partOf)?.reserves.push(spec.clusterId);
     this.#running.set(operation.operationId, entry);
     this.#tell(operation);
@@ -241,8 +248,8 @@ export class Operations {
 
   /** All running operations, oldest first. */
   running(): RunningOperation[] {
-    return [...this.#running.values()].map(({ operation, reserves, partOf }) =>
-      structuredClone({ ...operation, reserves, partOf }),
+    return [...this.#running.values()].map(({ operation, reserves, changes, partOf }) =>
+      structuredClone({ ...operation, reserves, changes, partOf }),
     );
   }
 

@@ -15,6 +15,7 @@ import {
   memberAddressSchema,
 } from '../../../../cluster-node/contract/node-config.ts';
 import { revocationSchema } from '../../../contract/cas.ts';
+import { consentSchema } from '../../../contract/consent.ts';
 import {
   clusterIdSchema,
   folderSchema,
@@ -24,6 +25,7 @@ import {
   nameSchema,
   placeSchema,
 } from '../../../contract/model.ts';
+import { remedySchema } from '../../../contract/remedies.ts';
 import { reseedCommandSchema } from '../../../contract/reseed-command.ts';
 
 export const originSchema = z.enum(['operator', 'lab']);
@@ -118,7 +120,7 @@ const lifecycleSchema = z.enum(['provisioning', 'provisioned', 'incomplete', 'de
 /** A restore or recovery, from before it stops the first node until it has finished or is abandoned. */
 const oneOrderSchema = z.object({
   command: reseedCommandSchema,
-  /** The one that it begins. */
+  /** The generation that the order begins. */
   generation: generationSchema,
   /** The nodes that it has stopped and fenced, or was about to. */
   fenced: z.array(z.object({ nodeId: z.string(), didRun: z.boolean() })),
@@ -179,6 +181,21 @@ export const storedClusterSchema = z.object({
   wasProvisioned: z.boolean().optional(),
 });
 export type StoredCluster = z.infer<typeof storedClusterSchema>;
+
+/** A change that has begun and not succeeded. The defaults are for what earlier releases have stored. */
+export const unfinishedChangeSchema = z.object({
+  title: z.string().default(''),
+  /** The command that continues it. */
+  order: remedySchema.optional(),
+  consent: consentSchema.optional(),
+  /** Its steps cannot tell whether they were done, so the runner skips those in `done`. */
+  skipsDone: z.boolean().default(true),
+  done: z.array(z.string()).default([]),
+  /** The hosts that a reboot has prepared, by id. `bootId` is from before the reboot. */
+  progress: z.record(z.string(), z.object({ bootId: z.string(), isDone: z.boolean() })).optional(),
+  atUnixMs: z.number(),
+});
+export type UnfinishedChange = z.infer<typeof unfinishedChangeSchema>;
 
 /** What `configure` changes. */
 function configuredOf({ heartbeatMs, electionTimeoutMs, settings = {} }: StoredCluster) {

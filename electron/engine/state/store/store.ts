@@ -15,12 +15,17 @@ import { FailureError } from '../failures/failure.ts';
 import { corruptFile, openFleetFile } from './fleet-file.ts';
 import {
   type StoredCluster,
-  type StoredHost,
-  type StoredMember,
   storedClusterSchema,
+  type StoredHost,
   storedHostSchema,
+  type StoredMember,
   storedMemberSchema,
+  type UnfinishedChange,
+  unfinishedChangeSchema,
 } from './records.ts';
+
+/** Earlier releases stored actions and reboots as kinds of their own. */
+const UNFINISHED = "FROM documents WHERE kind IN ('unfinishedChange', 'actionProgress', 'reboot') AND key = ?";
 
 export type NewEvent = Omit<TimelineEvent, 'eventId' | 'atUnixMs'> & { atUnixMs?: number };
 
@@ -158,6 +163,7 @@ export class FleetStore {
     this.#write("DELETE FROM documents WHERE kind IN ('completeUpTo', 'watchedPorts', 'brokenPaths') AND key = ?", [
       clusterId,
     ]);
+    this.putUnfinishedChange(clusterId, null);
     this.#write('DELETE FROM clusters WHERE cluster_id = ?', [clusterId]);
   }
 
@@ -208,6 +214,17 @@ export class FleetStore {
 
   removeMember(nodeId: string): void {
     this.#write('DELETE FROM members WHERE node_id = ?', [nodeId]);
+  }
+
+  getUnfinishedChange(key: string): UnfinishedChange | null {
+    return this.#recall(unfinishedChangeSchema, `SELECT doc ${UNFINISHED} ORDER BY rowid DESC`, key)[0] ?? null;
+  }
+
+  /** null: the change is finished or abandoned. */
+  putUnfinishedChange(key: string, change: UnfinishedChange | null): void {
+    if (change === null) this.#run(`DELETE ${UNFINISHED}`, [key]);
+    else this.putDocument('unfinishedChange', key, change);
+    this.#changed();
   }
 
   // Faults

@@ -15,11 +15,12 @@ import { availabilityAt, connectivityNow } from '../../../monitoring/status/conn
 import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
 import { type Advice } from '../../../state/failures/pure/advice.ts';
 import type { OperationRun } from '../../../state/operations/operations.ts';
+import { nodePart } from '../../runner/conflicts.ts';
 import type { ActionKind, ActionOf, ActionPort, FaultKind } from '../action-kind.ts';
 import type { Draft } from '../draft.ts';
 import { whyIdle } from '../holders.ts';
 import { injectFault, undoOf } from '../inject.ts';
-import { beginning, isServiceWork, markEnd } from '../node-service.ts';
+import { beginning, markEnd } from '../node-service.ts';
 import { backMs, electionMs, goneFrom, noSuchNode, refused, runsOn, unaskable } from '../on-node.ts';
 import { PROVE } from '../prove-cut.ts';
 import { proveBite } from './prove-bite.ts';
@@ -47,7 +48,9 @@ export const faultOnNodes: ActionKind<Order> & FaultKind<Kind> = {
   offers: () => [],
   alias: '',
   consequence,
-  clashesWith: (order, running) => isServiceWork(running, 'nodeIds' in order ? order.nodeIds : [running.nodeId ?? '']),
+  touches: (order, { members }) => ({
+    needs: ('nodeIds' in order ? order.nodeIds : members.map(({ nodeId }) => nodeId)).map(nodePart),
+  }),
   nature: (fault, { nodeId, alsoOn = [], members }) =>
     natureOf(
       fault,

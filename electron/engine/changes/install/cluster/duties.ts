@@ -79,6 +79,7 @@ export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesE
     kind: 'dutiesChange',
     title,
     cluster,
+    touches: { changes: [] },
     lock: 'some',
     steps: [
       {

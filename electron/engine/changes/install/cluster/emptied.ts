@@ -5,22 +5,23 @@ import type { StoredCluster } from '../../../state/store/records.ts';
 import { refusedBy } from '../../runner/admission.ts';
 import type { HostApply } from '../host/host-apply.ts';
 import { emptiedMembers, emptiedRefusal, sayEmptied } from '../plan/emptied-hosts.ts';
-import { type ClusterStep, onAllHosts, type Rollout } from './rollout.ts';
+import { type Rollout, type RolloutStep } from './rollout.ts';
 import { isMajority } from './some-hosts.ts';
 
 /** `before`: the cluster before this operation. */
-export const refuseEmptied = (before: StoredCluster): ClusterStep =>
-  onAllHosts('none', {
-    title: 'Refuse to start a voter without its data',
-    run(rollout) {
-      const refusal = emptiedRefusal(before, membersIn(rollout));
-      if (refusal !== null) throw refusedBy(objections([refusal], []));
-    },
-  });
+export const refuseEmptied = (before: StoredCluster): RolloutStep => ({
+  title: 'Refuse to start a voter without its data',
+  risk: 'none',
+  run(rollout) {
+    const refusal = emptiedRefusal(before, membersIn(rollout));
+    if (refusal !== null) throw refusedBy(objections([refusal], []));
+  },
+});
 
 /** For a generation that is continued, since no node can be replaced before it serves. */
-export const leaveOutEmptied = onAllHosts('none', {
+export const leaveOutEmptied: RolloutStep = {
   title: 'Leave out the voters that have lost their data',
+  risk: 'none',
   run(rollout) {
     const { cluster, hosts, away } = rollout;
     const emptied = emptiedMembers(cluster, membersIn(rollout));
@@ -32,7 +33,7 @@ export const leaveOutEmptied = onAllHosts('none', {
     const check = silent.length === 0 ? [] : [advice(first, { kind: 'checkHosts', hosts: silent })];
     throw refusedBy(objections([sayEmptied(cluster.name, emptied, 'recover'), ...check], []));
   },
-});
+};
 
 export function memberOn({ wish: { member, host } }: HostApply) {
   return { ...member, host: host.name };

@@ -8,47 +8,47 @@ import { type Advice, advice, asNextStep, nextStepOf } from '../../../state/fail
 import type { HostApply } from '../host/host-apply.ts';
 import type { HostWish } from '../host/host-wish.ts';
 import { allHosts } from './all-hosts.ts';
-import { type ClusterStep, onAllHosts, type Rollout } from './rollout.ts';
+import { type Rollout, type RolloutStep } from './rollout.ts';
 import { hasStoppedWriting, isMajority } from './some-hosts.ts';
 
 /**
  * Examines the hosts. `needs`: how many must answer. `allWhileServing`: a majority is enough only if the cluster has
  * lost its quorum, because then the work cannot make it worse. `allToBegin`: for a new cluster.
  */
-export const checkHosts = (needs: 'all' | 'allToBegin' | 'allWhileServing' | 'majority'): ClusterStep =>
-  onAllHosts('none', {
-    title: 'Check the hosts',
-    async run(rollout) {
-      const { parts, cluster, hosts, run } = rollout;
-      const away = new Map<HostApply, unknown>();
-      await allHosts(hosts, async (one) => {
-        await one.check().catch((error: unknown) => {
-          if (needs === 'all' || parts.hosts.isReachable(one.wish.host.hostId)) throw error;
-          away.set(one, error);
-        });
+export const checkHosts = (needs: 'all' | 'allToBegin' | 'allWhileServing' | 'majority'): RolloutStep => ({
+  title: 'Check the hosts',
+  risk: 'none',
+  async run(rollout) {
+    const { parts, cluster, hosts, run } = rollout;
+    const away = new Map<HostApply, unknown>();
+    await allHosts(hosts, async (one) => {
+      await one.check().catch((error: unknown) => {
+        if (needs === 'all' || parts.hosts.isReachable(one.wish.host.hostId)) throw error;
+        away.set(one, error);
       });
-      const [first] = away;
-      if (first === undefined) return;
-      const [{ wish }, error] = first;
-      const status = () => parts.nodes.status(cluster.clusterId);
-      if (!isMajority(hosts.length - away.size, hosts.length)) throw orElse(error, wayWithoutQuorum(status()));
-      if (needs === 'allToBegin') throw orElse(error, wayAround(wish, false));
-      if (needs !== 'majority' && !(await hasStoppedWriting(parts.nodes, cluster.clusterId, run.signal)))
-        throw orElse(error, wayAround(wish, isServing(status()) === true));
-      rollout.hosts = hosts.filter((one) => !away.has(one));
-      rollout.away = [...away.keys()];
-    },
-  });
+    });
+    const [first] = away;
+    if (first === undefined) return;
+    const [{ wish }, error] = first;
+    const status = () => parts.nodes.status(cluster.clusterId);
+    if (!isMajority(hosts.length - away.size, hosts.length)) throw orElse(error, wayWithoutQuorum(status()));
+    if (needs === 'allToBegin') throw orElse(error, wayAround(wish, false));
+    if (needs !== 'majority' && !(await hasStoppedWriting(parts.nodes, cluster.clusterId, run.signal)))
+      throw orElse(error, wayAround(wish, isServing(status()) === true));
+    rollout.hosts = hosts.filter((one) => !away.has(one));
+    rollout.away = [...away.keys()];
+  },
+});
 
 /** Ends the rollout with this failure if hosts did not answer. */
-export const reportHostsAway = (failure: (rollout: Rollout) => FailureError): ClusterStep =>
-  onAllHosts('none', {
-    title: 'Report the hosts that did not answer',
-    applies: ({ away }) => away.length > 0,
-    run(rollout) {
-      throw failure(rollout);
-    },
-  });
+export const reportHostsAway = (failure: (rollout: Rollout) => FailureError): RolloutStep => ({
+  title: 'Report the hosts that did not answer',
+  risk: 'none',
+  applies: ({ away }) => away.length > 0,
+  run(rollout) {
+    throw failure(rollout);
+  },
+});
 
 function wayAround({ cluster, member, host }: HostWish, isServed: boolean): Advice {
   return isServed

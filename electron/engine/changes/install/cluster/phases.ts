@@ -1,4 +1,4 @@
-/** The steps that changes of a whole cluster are made of. See `../provisioning.ts` for their order. */
+/** The steps that changes of a whole cluster are made of. See `clusters/provisioning.ts` for their order. */
 
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
@@ -17,7 +17,7 @@ import { allHosts } from './all-hosts.ts';
 import { loadedDigestOf } from './certificate-hosts.ts';
 import { hostsLeft } from './hosts-away.ts';
 import { restartInTurn, type Turn } from './rolling.ts';
-import { type ClusterStep, onAllHosts, type Rollout, WHOLE } from './rollout.ts';
+import { type Rollout, type RolloutStep, WHOLE } from './rollout.ts';
 import { isAboveQuota, isMajority } from './some-hosts.ts';
 import { recordUnmanaged } from './unmanaged-members.ts';
 
@@ -25,27 +25,29 @@ export const QUORUM = { ...WHOLE, step: 'Quorum' };
 export const WRITE_AND_READ = { ...WHOLE, step: 'Write and read' };
 
 /** Comes first, because changes by another console would look like pending changes. */
-export const readRecord = onAllHosts('none', {
+export const readRecord: RolloutStep = {
   title: "Read the cluster's record",
+  risk: 'none',
   run: async (rollout) => (rollout.isRecorded = await rollout.claim.look()),
+};
+
+export const refuseStalePlan = (agreed: PlanRecord): RolloutStep => ({
+  title: 'Compare with the agreed plan',
+  risk: 'none',
+  run({ hosts }) {
+    const now = hosts.map((one) => plannedOnHost(one.wish.host, one.looked));
+    if (JSON.stringify(now) === JSON.stringify(agreed.hosts)) return;
+    throw new FailureError({
+      kind: 'stalePlan',
+      message: `The plan ${agreed.hash} is no longer what would be done: ${whatChanged(agreed.hosts, now)}. Nothing was changed.`,
+      nextStep: 'Plan again, review the new plan, and apply it.',
+    });
+  },
 });
 
-export const refuseStalePlan = (agreed: PlanRecord): ClusterStep =>
-  onAllHosts('none', {
-    title: 'Compare with the agreed plan',
-    run({ hosts }) {
-      const now = hosts.map((one) => plannedOnHost(one.wish.host, one.looked));
-      if (JSON.stringify(now) === JSON.stringify(agreed.hosts)) return;
-      throw new FailureError({
-        kind: 'stalePlan',
-        message: `The plan ${agreed.hash} is no longer what would be done: ${whatChanged(agreed.hosts, now)}. Nothing was changed.`,
-        nextStep: 'Plan again, review the new plan, and apply it.',
-      });
-    },
-  });
-
-export const leaveStopped = onAllHosts('none', {
+export const leaveStopped: RolloutStep = {
   title: 'Leave nodes alone that were stopped on purpose',
+  risk: 'none',
   async run(rollout) {
     // A restore or recovery starts every node, and so does what finishes it.
     if (rollout.cluster.beginnings?.at(-1)?.hasServed === false) return;
@@ -53,60 +55,68 @@ export const leaveStopped = onAllHosts('none', {
     rollout.stopped = rollout.hosts.filter((one) => one.mustStart && purpose.has(one.wish.member.nodeId));
     await allHosts(rollout.stopped, (one) => one.leaveStopped());
   },
-});
+};
 
-export const countChanges = onAllHosts('none', {
+export const countChanges: RolloutStep = {
   title: 'Count the changes',
+  risk: 'none',
   run: (rollout) => (rollout.changes = rollout.hosts.reduce((sum, one) => sum + one.looked.steps.length, 0)),
-});
+};
 
 /** Comes before the lock, which is the first file that Synod creates on a host. */
-export const captureHosts = onAllHosts('none', {
+export const captureHosts: RolloutStep = {
   title: 'Note the state of the hosts before the first change',
+  risk: 'none',
   run: ({ parts, hosts }) => capture(parts, hosts),
-});
+};
 
-export const ensureAuthority = onAllHosts('none', {
+export const ensureAuthority: RolloutStep = {
   title: 'Create the CA if there is none',
+  risk: 'none',
   run: ({ parts, cluster }) => parts.keysOf(cluster.clusterId).ensure(),
-});
+};
 
-export const issueCertificates = onAllHosts('none', {
+export const issueCertificates: RolloutStep = {
   title: "Issue the nodes' certificates",
+  risk: 'none',
   run({ parts, cluster, hosts }) {
     const keys = parts.keysOf(cluster.clusterId);
     return allHosts(hosts, async (one) => one.useKeys(await keys.ofNode(one.wish.member)));
   },
-});
+};
 
-export const installFiles = onAllHosts('changesHost', {
+export const installFiles: RolloutStep = {
   title: 'Install the files',
+  risk: 'changesHost',
   async run({ parts, cluster, hosts }) {
     await allHosts(hosts, (one) => one.put());
     await parts.keysOf(cluster.clusterId).noteInstalled(hosts.map(({ wish }) => wish.member.nodeId));
   },
-});
+};
 
-export const startNodes = onAllHosts('stopsVoter', {
+export const startNodes: RolloutStep = {
   title: 'Start stopped nodes, and restart one by one those whose files have changed',
+  risk: 'stopsVoter',
   run: (rollout) =>
     startAll(rollout).catch((error: unknown) => {
       const { kind, message } = failureOf(error);
       throw isPartial(rollout) && kind === 'wouldLoseQuorum' ? hostsLeft(rollout, message) : error;
     }),
-});
+};
 
-export const restartNodes = onAllHosts('stopsVoter', {
+export const restartNodes: RolloutStep = {
   title: 'Restart the nodes one by one',
+  risk: 'stopsVoter',
   run({ parts, cluster: { clusterId }, hosts, away, consent, run }) {
     const turns = hosts.map((one) => turnOf(one, () => one.restart()));
     return restartInTurn(parts.nodes, { clusterId, turns, consent, away: slotsOf(away) }, run);
   },
-});
+};
 
 /** Comes before the hosts are checked again, which forgets the steps. Nodes that stay behind do not fail a repair. */
-export const awaitCertificates = onAllHosts('none', {
+export const awaitCertificates: RolloutStep = {
   title: 'Wait until the nodes that were not restarted have read their new certificates',
+  risk: 'none',
   async run(rollout) {
     const {
       parts,
@@ -131,15 +141,17 @@ export const awaitCertificates = onAllHosts('none', {
       return rollout.behind.length > 0 ? null : true;
     });
   },
-});
+};
 
-export const verifyHosts = onAllHosts('none', {
+export const verifyHosts: RolloutStep = {
   title: 'Check the hosts again',
+  risk: 'none',
   run: ({ hosts }) => allHosts(hosts, (one) => one.verify()),
-});
+};
 
-export const awaitQuorum = onAllHosts('none', {
+export const awaitQuorum: RolloutStep = {
   title: 'Wait for a quorum',
+  risk: 'none',
   rows: [QUORUM],
   applies: shouldServe,
   run: ({ parts, cluster: { clusterId }, run }) =>
@@ -147,16 +159,18 @@ export const awaitQuorum = onAllHosts('none', {
       await awaitStarts(parts.nodes, { clusterId, report, signal: run.signal });
       return waitForQuorum(parts.nodes, { clusterId, report }, run.signal);
     }),
-});
+};
 
-export const noteServing = onAllHosts('none', {
+export const noteServing: RolloutStep = {
   title: 'Note that the generation serves',
+  risk: 'none',
   run: ({ parts, cluster, away, emptied }) =>
     parts.seeds.planted(cluster.clusterId, { isEverywhere: away.length + emptied.length === 0 }),
-});
+};
 
-export const testWrite = onAllHosts('touchesData', {
+export const testWrite: RolloutStep = {
   title: 'Write a key and read it from every node',
+  risk: 'touchesData',
   rows: [WRITE_AND_READ],
   applies: shouldServe,
   run(rollout) {
@@ -169,15 +183,16 @@ export const testWrite = onAllHosts('touchesData', {
       ),
     );
   },
-});
+};
 
-export const recordOtherMembers = onAllHosts('changesHost', {
+export const recordOtherMembers: RolloutStep = {
   title: 'Record members that an etcd client has added',
+  risk: 'changesHost',
   applies: shouldServe,
   async run(rollout) {
     if (await recordUnmanaged(rollout.parts, rollout.cluster.clusterId, rollout.claim)) rollout.changes++;
   },
-});
+};
 
 export function startedMembers({ hosts }: Rollout): StoredMember[] {
   return hosts.filter((one) => !one.wish.staysStopped).map((one) => one.wish.member);

@@ -8,6 +8,7 @@ import { dataFoldersOf, type StoredCluster, type StoredMember } from '../../../s
 import { forgetKnownRecord } from '../../record/known-records.ts';
 import { planChange } from '../../runner/admission.ts';
 import type { Change, Looking } from '../../runner/change.ts';
+import { REPLACES_DATA } from '../../runner/conflicts.ts';
 import { compareWithCapture, forgetCapture } from '../host/capture.ts';
 import type { ClusterContext } from '../host/context.ts';
 import { HostApply, hostStepsOf } from '../host/host-apply.ts';
@@ -45,6 +46,7 @@ export const destroy: Change<{ clusterId: string }, Facts, ProvisioningParts> = 
       cluster,
       confirms: { name, refusal: `Destroying ${name} deletes its data; its name was not repeated.` },
       unfinished: 'judged',
+      touches: REPLACES_DATA,
       lock: 'reachable',
       steps: [
         {

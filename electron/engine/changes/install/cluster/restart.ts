@@ -6,7 +6,7 @@ import type { StoredCluster, StoredHost } from '../../../state/store/records.ts'
 import type { Change } from '../../runner/change.ts';
 import { checkHosts, namesOf, notRestarted, reportHostsAway } from './hosts-away.ts';
 import { readRecord, restartNodes } from './phases.ts';
-import { onAllHosts, type ProvisioningParts, rowsOn } from './rollout.ts';
+import { onAllHosts, type ProvisioningParts, type RolloutStep, rowsOn } from './rollout.ts';
 
 interface Facts {
   readonly cluster: StoredCluster;
@@ -25,7 +25,8 @@ export const restart: Change<{ clusterId: string }, Facts, ProvisioningParts> = 
       title: `Restart ${cluster.name}`,
       cluster,
       lock: 'majority',
-      steps: [
+      touches: { changes: ['nodes', 'leader'] },
+      steps: onAllHosts([
         readRecord,
         { ...checkHosts('majority'), rows: rowsOn(hosts, 'Connect', 'Check host') },
         { ...refusePending, says: 'check that the nodes run, and that no host has pending changes' },
@@ -35,15 +36,16 @@ export const restart: Change<{ clusterId: string }, Facts, ProvisioningParts> = 
           rows: rowsOn(hosts, 'Restart node', 'Catch up'),
         },
         reportHostsAway(notRestarted),
-      ],
+      ]).steps,
       outcome: () => `All ${counted(hosts.length, 'node')} of ${cluster.name} were restarted.`,
     };
   },
 };
 
 /** A restart must not apply a plan on the way. */
-const refusePending = onAllHosts('none', {
+const refusePending: RolloutStep = {
   title: 'Refuse pending changes',
+  risk: 'none',
   run({ cluster, hosts }) {
     const pending = hosts.filter(({ looked }) => looked.steps.length > 0);
     if (pending.length === 0) return;
@@ -57,4 +59,4 @@ const refusePending = onAllHosts('none', {
       remedies: [{ kind: 'showPlan', cluster: cluster.name }],
     });
   },
-});
+};

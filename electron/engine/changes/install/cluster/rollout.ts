@@ -3,8 +3,14 @@
 import type { StepName } from '../../../state/operations/operations.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../../state/store/records.ts';
 import type { Claim } from '../../record/claim.ts';
-import type { ClaimPlace, ClaimRequest, RunnerContext, Step, Work } from '../../runner/change.ts';
-import type { FleetContext } from '../../runner/fleet-change.ts';
+import {
+  type ClaimPlace,
+  type ClaimRequest,
+  handedOn,
+  type RunnerContext,
+  type Step,
+  type Work,
+} from '../../runner/change.ts';
 import type { ApplyContext } from '../host/context.ts';
 import { HostApply, stepName } from '../host/host-apply.ts';
 import { wishesOf } from './planning.ts';
@@ -13,12 +19,13 @@ export const WHOLE = { hostId: null, host: null };
 
 export interface ProvisioningParts extends ApplyContext {
   readonly newClaim: (request: ClaimRequest, at: ClaimPlace) => Claim;
-  readonly newLock: FleetContext['newLock'];
+  readonly newLock: RunnerContext['newLock'];
   readonly refuseWhileHeld: RunnerContext['refuseWhileHeld'];
 }
 
 export type ClusterWork = Work<ProvisioningParts>;
-export type ClusterStep = Step<ProvisioningParts>;
+export type ClusterStep = Step<ClusterWork>;
+export type RolloutStep = Step<Rollout>;
 
 /** What the steps of one change share about its hosts. */
 export interface Rollout extends ClusterWork {
@@ -38,54 +45,26 @@ export interface Rollout extends ClusterWork {
 }
 
 /** The desired state that the hosts are compared with. Missing: the planned cluster, and its stored members. */
-interface Target {
-  readonly cluster?: StoredCluster;
-  readonly members?: readonly StoredMember[];
-}
+type Target = (work: ClusterWork) => { readonly cluster?: StoredCluster; readonly members?: readonly StoredMember[] };
 
-const rollouts = new WeakMap<ClusterWork, Rollout>();
-
-/** Contacts no host. The first step on all hosts calls it, unless an earlier step has, with another target. */
-export async function openRollout(work: ClusterWork, target: Target = {}): Promise<Rollout> {
-  const { parts, run, log, claim } = work;
-  const { cluster = work.cluster, members = parts.store.listMembers(cluster.clusterId) } = target;
-  const wishes = await wishesOf(parts, cluster, members);
-  const hosts = wishes.map((wish) => new HostApply(parts, wish, { run, log, fence: claim.fence }));
-  const rollout = {
-    ...work,
-    cluster,
-    hosts,
-    away: [],
-    emptied: [],
-    stopped: [],
-    behind: [],
-    isRecorded: false,
-    changes: 0,
+/** Puts a step in front of these that makes their `Rollout`, without contacting a host. `rollout` is known after it. */
+export function onAllHosts(steps: readonly RolloutStep[], target?: Target) {
+  const [rollout, handOn] = handedOn<Rollout>();
+  const open = async (work: ClusterWork) => {
+    const { parts, run, log, claim } = work;
+    const { cluster = work.cluster, members = parts.store.listMembers(cluster.clusterId) } = target?.(work) ?? {};
+    const wishes = await wishesOf(parts, cluster, members);
+    const hosts = wishes.map((wish) => new HostApply(parts, wish, { run, log, fence: claim.fence }));
+    handOn({ ...work, cluster, hosts, away: [], emptied: [], stopped: [], behind: [], isRecorded: false, changes: 0 });
   };
-  rollouts.set(work, rollout);
-  return rollout;
-}
-
-/** Throws Error before the first step on all hosts. */
-export function rolloutOf(work: ClusterWork): Rollout {
-  const rollout = rollouts.get(work);
-  if (rollout === undefined) throw new Error('no step has opened the rollout yet');
-  return rollout;
-}
-
-interface RolloutStep extends Omit<ClusterStep, 'risk' | 'applies' | 'run'> {
-  /** Not for a change's first step. */
-  readonly applies?: (rollout: Rollout) => boolean;
-  readonly run: (rollout: Rollout) => unknown;
-}
-
-export function onAllHosts(risk: ClusterStep['risk'], { applies, run, ...step }: RolloutStep): ClusterStep {
-  return {
+  const withRollout = ({ applies, checkConsent, run, ...step }: RolloutStep): ClusterStep => ({
     ...step,
-    risk,
-    ...(applies && { applies: (work) => applies(rolloutOf(work)) }),
-    run: async (work) => run(rollouts.get(work) ?? (await openRollout(work))),
-  };
+    ...(applies && { applies: () => applies(rollout()) }),
+    ...(checkConsent && { checkConsent: () => checkConsent(rollout()) }),
+    run: () => run(rollout()),
+  });
+  const first: ClusterStep = { title: 'Plan for the hosts', risk: 'none', run: open };
+  return { steps: [first, ...steps.map(withRollout)], rollout };
 }
 
 /** The rows of these steps for all hosts, step by step. */

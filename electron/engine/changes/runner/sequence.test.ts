@@ -5,8 +5,8 @@ import { observedExample } from '../../monitoring/status/observed-example.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { storedClusterSchema } from '../../state/store/records.ts';
 import { ScriptedCluster } from '../actions/cluster-under-test.ts';
-import type { Change, Lock, RunnerContext, Step } from './change.ts';
-import { awaitPart, beginFleetChange, type FleetContext, type FleetPlan, type FleetStep } from './fleet-change.ts';
+import { awaitPart } from './await-part.ts';
+import { type Change, type Lock, type Plan, type RunnerContext, type Step, type Work } from './change.ts';
 import { fleetContext } from './fleet-under-test.ts';
 import { beginChange, runNested } from './runner.ts';
 
@@ -16,8 +16,8 @@ const cluster = storedClusterSchema.parse({
   releaseVersion: 'v',
 });
 
-type Parts = RunnerContext & FleetContext;
-type Actions = readonly Step<RunnerContext>['run'][];
+type Parts = RunnerContext;
+type Actions = readonly Step<Work<Parts>>['run'][];
 
 const change: Change<Actions, null, RunnerContext> = {
   name: 'example',
@@ -32,13 +32,18 @@ const change: Change<Actions, null, RunnerContext> = {
   }),
 };
 
-const part = (...order: Actions): FleetStep<Parts> => ({
+const part = (...order: Actions): Step<Work<Parts, null>> => ({
   title: 'Part',
+  risk: 'none',
   run: async (work) =>
     awaitPart(work, await beginChange(work.parts, change, { order, ...work.asPart }), { progress() {} }),
 });
 
-const intruder: FleetStep<Parts> = { title: 'Intrude', run: ({ parts }) => beginChange(parts, change, { order: [] }) };
+const intruder: Step<Work<Parts, null>> = {
+  title: 'Intrude',
+  risk: 'none',
+  run: ({ parts }) => beginChange(parts, change, { order: [] }),
+};
 
 function setUp() {
   const happened: string[] = [];
@@ -59,10 +64,19 @@ function setUp() {
       fail: async () => {},
     }),
   };
-  const sequence = async (plan: Pick<FleetPlan<Parts>, 'steps' | 'cluster' | 'refusals' | 'obstacle'>) => {
-    const whole = { kind: 'clusterCreate', title: 'All', outcome: () => 'All done.', ...plan } as const;
-    const all = { name: 'sequence', observe: () => null, plan: () => whole };
-    return parts.operations.settled((await beginFleetChange(parts, all, { why: 'a file' })).operationId);
+  const sequence = async (plan: Pick<Plan<Parts, null>, 'steps' | 'refusals'> & { cluster?: typeof cluster }) => {
+    const touches = { reserves: plan.cluster ? [cluster.clusterId] : [] };
+    const whole = {
+      kind: 'clusterCreate',
+      title: 'All',
+      outcome: () => 'All done.',
+      ...plan,
+      touches,
+      cluster: null,
+      lock: 'ignore',
+    } as const;
+    const all = { name: 'sequence', refusesConflicts: true as const, observe: () => null, plan: () => whole };
+    return parts.operations.settled((await beginChange(parts, all, { order: null, why: 'a file' })).operationId);
   };
   return { parts, happened, sequence, writes: () => note('writes') };
 }
@@ -109,18 +123,22 @@ it('stops its part when it is stopped', async () => {
   expect(happened.join()).toBe('shares the lock,releases');
 });
 
-it('does not begin with refusals or an obstacle', async () => {
+it('does not begin with refusals ', async () => {
   const { happened, sequence, writes } = setUp();
   const plan = { cluster, steps: [part(writes)] };
   const obstacle = new FailureError({ kind: 'notConfirmed', message: 'No.', nextStep: 'Type it.' });
-  await expect(sequence({ ...plan, obstacle })).rejects.toBe(obstacle);
+  await expect(sequence({ ...plan, refusals: [obstacle] })).rejects.toBe(obstacle);
   await expect(sequence({ ...plan, refusals: ['No.'] })).rejects.toMatchObject({ failure: { kind: 'refused' } });
   expect(happened).toEqual([]);
 });
 
 it('stops a part that begins after it was stopped', async () => {
   const { parts, sequence } = setUp();
-  const stops: FleetStep<Parts> = { title: 'Stop', run: ({ run }) => void parts.operations.stop(run.operationId) };
+  const stops: Step<Work<Parts, null>> = {
+    title: 'Stop',
+    risk: 'none',
+    run: ({ run }) => void parts.operations.stop(run.operationId),
+  };
   let wasStopped = true;
   const looks: Actions[0] = async ({ run }) => {
     await new Promise((resolve) => setImmediate(resolve));

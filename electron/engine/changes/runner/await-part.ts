@@ -1,0 +1,25 @@
+import type { Operation } from '../../../contract/model.ts';
+import type { StepReport } from '../../state/operations/operations.ts';
+import { type RunnerContext, type Work } from './change.ts';
+
+/** Shows a part's progress in a row of the whole until it ends. It is stopped together with the whole. */
+export async function awaitPart(
+  { parts: { operations }, run }: Work<RunnerContext, null>,
+  { operationId }: Operation,
+  report: StepReport,
+): Promise<Operation> {
+  const stop = () => void operations.stop(operationId);
+  if (run.signal.aborted) stop();
+  run.signal.addEventListener('abort', stop);
+  try {
+    for await (const { steps } of operations.watch(operationId)) {
+      const running = steps.filter(({ state }) => state === 'running');
+      const doing = running.map(({ host, step }) => (host === null ? step : `${host}: ${step}`)).join(', ');
+      const done = steps.filter(({ endedAtUnixMs }) => endedAtUnixMs !== null).length;
+      if (running.length > 0) report.progress(done / steps.length, doing);
+    }
+    return await operations.settled(operationId);
+  } finally {
+    run.signal.removeEventListener('abort', stop);
+  }
+}
