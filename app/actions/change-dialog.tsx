@@ -30,7 +30,7 @@ interface Terms {
   readonly note?: string;
   /** false keeps it from running. A preview's `refusals` do so too. */
   readonly mayRun?: boolean;
-  /** Each of these must be ticked. */
+  /** Each of these must be ticked, and so must a preview's `losses`. */
   readonly accept?: readonly (false | { label: string; hint?: string })[];
   /** `name` must be typed. The label is "Type NAME to confirm that THAT", with `called` for a name that is not shown. */
   readonly confirm?: false | { name: string; that?: string; called?: string };
@@ -128,7 +128,9 @@ export function ChangeDialog<Order, Result, Shown = undefined>(props: Props<Orde
   const asked = usePreviewOf(isFormOnly ? null : order, preview, { subject, enabled: isOpenToChange });
   const shown = isOpenToChange ? asked.shown : sending.variables?.shown;
   const terms: Terms = { ...props, ...(shown !== undefined && preview?.terms?.(shown)) };
-  const consent = useConsent(terms, subject);
+  const { losses = [] } = (shown ?? {}) as { losses?: string[] };
+  const ofLosses = losses.length > 0 && { label: 'Accept what clients or data lose', hint: losses.join(' ') };
+  const consent = useConsent({ ...terms, accept: [...(terms.accept ?? []), ofLosses] }, subject);
   const isPossible = preview === undefined || (shown !== undefined && !isRefused(shown));
   const mayRun = isOpenToChange && isPossible && !asked.isOutdated && terms.mayRun !== false && consent.isGiven;
 

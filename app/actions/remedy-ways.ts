@@ -1,4 +1,5 @@
 /** What a click does for each of the engine's remedies: it opens a preview, a dialog or a screen. */
+import { actionSchema } from '../../electron/contract/actions.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import type { Remedy } from '../../electron/contract/remedies.ts';
 import { type ClusterTab, parseRoute } from '../route/route.ts';
@@ -27,7 +28,7 @@ export function waysOf(remedies: readonly Remedy[] = [], cluster: Cluster): (Way
 }
 
 function wayOf(
-  { kind, node: name, host, command }: Remedy,
+  { kind, node: name, host, command, action }: Remedy,
   { clusterId, nodes, maintenance, leaving = [] }: Cluster,
 ): Way | undefined {
   if (kind === 'endMaintenance' && maintenance)
@@ -50,8 +51,10 @@ function wayOf(
     undoRestore: tab('Continue under “Data set aside”', 'backups'),
     recover: { label: 'Continue the recovery…', run: () => askRecovery(clusterId) },
   };
+  const interrupted = actionSchema.safeParse(action).data;
   const ofCluster: Partial<Record<Remedy['kind'], Way>> = {
     ...(command && { continueChange: toContinue[command.kind] }),
+    ...(interrupted && { continueChange: { label: 'Continue…', run: () => ask(interrupted) } }),
     showSetAside: tab('Data set aside', 'backups'),
     healFaults: { label: 'Heal everything…', run: () => ask({ kind: 'healAll', clusterId }) },
     disarmAlarms: { label: 'Disarm the alarm…', run: () => ask({ kind: 'alarmsDisarm', clusterId }) },
@@ -79,8 +82,8 @@ function wayOf(
     showStatus: tab('Status of the cluster', 'overview'),
     showClients: tab('Show the clients', 'clients'),
     showAccess: tab('Access for clients', 'access'),
-    showPlan: tab('Review the plan', 'settings'),
-    applyPlan: tab('Review the plan', 'settings'),
+    showPlan: dialog('Review the plan…', 'apply'),
+    applyPlan: dialog('Review the plan…', 'apply'),
     testAlerts: tab('Show the receivers', 'alerts'),
     unwatchPorts: tab('Show the client ports', 'nodes'),
     checkHosts: { label: 'Check hosts on Fleet', run: () => goTo({ screen: 'fleet' }) },

@@ -1,5 +1,8 @@
 /** The one way to ask before a change: a question at a terminal, an option in a script. */
+import type { ClusterPlan } from '../contract/clusters.ts';
+import { consentToRestarts } from '../contract/consent.ts';
 import type { ClusterView, Failure } from '../contract/model.ts';
+import { hasRestarts } from '../contract/plan.ts';
 import type { StepsOrder } from '../contract/planned-steps.ts';
 import type { Preview } from '../contract/preview.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
@@ -140,12 +143,14 @@ export async function agreeToRestarts(given: Consent, cluster: ClusterView): Pro
   await agree(given, { what, way: 'warning' });
 }
 
-/** Asks before a plan is applied to an existing cluster, if the plan restarts nodes. */
-export async function agreeToPlan(client: EngineClient, given: Consent, cluster: ClusterView): Promise<void> {
-  if (given.yes === true || votersOf(cluster) > 2) return;
-  const { hosts } = await client.clusters.plan({ clusterId: cluster.clusterId });
-  if (hosts.some(({ steps }) => steps.some(({ change }) => change === 'restart')))
-    await agreeToRestarts(given, cluster);
+/** Names what the plan of an existing cluster costs clients or data, asks unless that is agreed, and returns the consent. */
+export async function agreeToPlan(given: Consent, cluster: ClusterView, plan: ClusterPlan) {
+  if (hasRestarts(plan)) await agreeToRestarts(given, cluster);
+  const costs = plan.stopsWrites ? plan.warnings : (plan.losses ?? []);
+  if (given.yes || given.plan) note(...costs.map((cost) => `  note: ${cost}`));
+  else if (costs.length > 0)
+    await agree(given, { what: costs.join(' '), way: plan.stopsWrites ? 'question' : 'warning' });
+  return consentToRestarts(cluster, plan);
 }
 
 const votersOf = ({ nodes }: ClusterView): number => nodes.filter(({ standing }) => standing === 'voter').length;

@@ -160,7 +160,8 @@ function lineOf([lead, command]: Hint, typed?: readonly string[]): string {
 /** One line for each remedy, without repetitions. */
 export function hintsFor({ remedies = [] }: Pick<Failure, 'remedies'>, typed?: readonly string[]): string[] {
   // A running engine of a later release may know more kinds.
-  const known = remedies.filter(({ kind }) => Object.hasOwn(byRemedy, kind));
+  // An action is continued by the command that began it, as its text says.
+  const known = remedies.filter(({ kind, action }) => Object.hasOwn(byRemedy, kind) && action === undefined);
   const lines = known.map((remedy) => {
     const { kind, cluster = NO_CLUSTER, node = 'NODE', host = 'HOST' } = remedy;
     return lineOf(byRemedy[kind]({ ...remedy, cluster, node, host }), typed);

@@ -47,6 +47,8 @@ export const clusterPlanSchema = objectionsSchema.extend({
   hosts: z.array(hostPlanSchema),
   /** Missing when there are refusals, and from engines of earlier releases. */
   runs: previewSchema.shape.runs.optional(),
+  /** Its restarts may take the quorum although there are three voters or more. The consent must accept that. */
+  stopsWrites: z.boolean().optional(),
   /** Number of steps on all hosts. 0: nothing to do. */
   changes: z.number().int(),
 });

@@ -52,10 +52,13 @@ export type RecoveryConsent = z.infer<typeof recoveryConsentSchema>;
 /** Restores and recoveries stop all nodes, so their consent is about data. */
 export type AnyConsent = Consent | RestoreConsent | RecoveryConsent;
 
-/** For a restart of the nodes one by one, which stops writes only where the quorum needs every voter. */
-export function consentToRestarts(cluster: ClusterView): Consent | undefined {
+/** For a restart of the nodes one by one, which stops writes only where the quorum needs every voter, or the plan says so. */
+export function consentToRestarts(
+  cluster: ClusterView,
+  plan?: { stopsWrites?: boolean | undefined },
+): Consent | undefined {
   const { clusterId, generationNumber: generation, nodes, quorum } = cluster;
   if (generation === undefined) return undefined;
   const members = nodes.map(({ nodeId }) => nodeId);
-  return { clusterId, generation, members, serving: [], outage: quorum.voters - 1 < quorum.size };
+  return { clusterId, generation, members, serving: [], outage: plan?.stopsWrites || quorum.voters - 1 < quorum.size };
 }

@@ -22,3 +22,7 @@ export const hostPlanSchema = z.object({
   hints: z.array(z.string()),
 });
 export type HostPlan = z.infer<typeof hostPlanSchema>;
+
+export function hasRestarts({ hosts }: { readonly hosts: readonly HostPlan[] }): boolean {
+  return hosts.some(({ steps }) => steps.some(({ change }) => change === 'restart'));
+}

@@ -7,6 +7,8 @@ export const objectionsSchema = z.object({
   /** Why the change is refused. Empty: it is allowed. */
   refusals: z.array(z.string()),
   warnings: z.array(z.string()),
+  /** Those warnings that name what clients or data lose. Missing: none. */
+  losses: z.array(z.string()).optional(),
   remedies: remediesSchema,
   /** How the call would fail, if not as `refused`. */
   failure: failureSchema.optional(),

@@ -149,7 +149,9 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
 
   it('says what a stale plan no longer knows, plans again, and restarts in turn what changed', async () => {
     await here.tab('Settings');
-    await here.shown(here.at('plan-card'), /Nothing to do: no host needs changes/);
+    await here.at('apply-open').click();
+    await here.shown(here.dialog, /Nothing to do: no host needs changes/);
+    await here.page.keyboard.press('Escape');
     await here.at('maintain-settings').click();
     await here.page.getByLabel('Watch progress').fill('5s');
     await here.dialog.getByRole('button', { name: 'Save' }).click();

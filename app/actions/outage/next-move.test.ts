@@ -12,7 +12,7 @@ function buttonsFor(remedies: readonly Remedy[], also: object = {}): string[] {
 it('starts stopped nodes with one button', () => {
   const start = (node: string): Remedy => ({ kind: 'startNode', node });
   expect(buttonsFor([start('node-2'), start('node-3')])).toEqual(['Start node-2 and node-3…']);
-  expect(buttonsFor([{ kind: 'applyPlan' }, start('node-2')])).toEqual(['Review the plan', 'Start node-2…']);
+  expect(buttonsFor([{ kind: 'applyPlan' }, start('node-2')])).toEqual(['Review the plan…', 'Start node-2…']);
 });
 
 it('offers to heal once, however many faults there are', () => {

@@ -1,8 +1,9 @@
 /** Applies exactly the plan that was shown, by its hash. If hosts have changed since, the engine refuses. */
 import type { ClusterPlan, ClusterRequest } from '../../../electron/contract/clusters.ts';
+import type { Consent } from '../../../electron/contract/consent.ts';
 import { calls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
-import type { Previewing } from '../change-dialog.tsx';
+import { ACCEPT_OUTAGE, type Previewing } from '../change-dialog.tsx';
 import { openClusterDialog } from '../requests.ts';
 import { PlanView } from './plan-view.tsx';
 
@@ -10,13 +11,17 @@ export const planPreview: Previewing<ClusterRequest | { clusterId: string }, Clu
   ask: calls.clusters.plan.call,
   busy: 'Checking the hosts. Nothing is changed…',
   render: (plan) => <PlanView plan={plan} />,
-  terms: ({ hash }) => ({ size: 'xl', mayRun: hash !== null }),
+  terms: ({ hash, stopsWrites = false }) => ({
+    size: 'xl',
+    accept: [stopsWrites && { label: ACCEPT_OUTAGE }],
+    mayRun: hash !== null,
+  }),
 };
 
-export function applyPlan({ name, hash }: ClusterPlan, why: string | null) {
+export function applyPlan({ name, hash }: ClusterPlan, why: string | null, consent?: Consent) {
   // Without a hash, the engine would do whatever is necessary now.
   if (hash === null) throw new Error('a refused plan cannot be applied');
-  return calls.clusters.apply.call({ name, plan: hash, why });
+  return calls.clusters.apply.call({ name, plan: hash, why, consent });
 }
 
 export const PLAN_THE_REST = 'Plan the remaining steps';

@@ -4,6 +4,7 @@
  * refused while there is still enough memory to compact, to delete, and to restart.
  */
 import { getHeapStatistics } from 'node:v8';
+import { STORE_RATIO, storeBytesOn } from '../../contract/store-memory.ts';
 import { formatBytes } from '../../contract/wording.ts';
 import type { Held } from '../../machine/held.ts';
 import { MemoryReturn } from '../process/memory-return.ts';
@@ -14,12 +15,6 @@ const MIB = 2 ** 20;
 const YOUNG_BYTES = 192 * MIB;
 /** Heap that a node needs besides its store. */
 const OWN_HEAP_BYTES = 64 * MIB;
-/** Memory that a node under load needs besides its store. */
-const OWN_BYTES = 256 * MIB;
-/** Share of the remaining heap or memory that the store may fill. */
-const STORE_RATIO = 0.7;
-/** The store may always have this share of the machine: refusing puts to a smaller one would not help the host. */
-const LEAST_RATIO = 1 / 16;
 /** Puts are accepted again below this share of the quota. */
 const ENOUGH_RATIO = 0.93;
 /** What the host can spare changes every second. Far below the quota, a change of less than this share is not reported. */
@@ -61,7 +56,7 @@ export class MemoryWatch {
     this.#unused?.look(held.totalBytes, nowMs);
     const { heapBytes, machineBytes, takenBytes } = this.#limitsAt(nowMs);
     const { quotaBytes: chosen = Number.POSITIVE_INFINITY, onChange } = this.#options;
-    const ofHost = Math.max(STORE_RATIO * (machineBytes - takenBytes - OWN_BYTES), LEAST_RATIO * machineBytes);
+    const ofHost = storeBytesOn(machineBytes, takenBytes);
     const ofHeap = held.heapBytes === 0 ? ofHost : (held.totalBytes / held.heapBytes) * STORE_RATIO * heapBytes;
     const quota = Math.min(chosen, ofHost, ofHeap);
     const estimate = held.heapBytes < TELLING_RATIO * heapBytes ? Math.min(chosen, ofHost) : quota;

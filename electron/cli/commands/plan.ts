@@ -1,6 +1,6 @@
 /** Creates clusters, shows their pending changes, and applies them. */
 import type { ClusterRequest } from '../../contract/clusters.ts';
-import { consentToRestarts } from '../../contract/consent.ts';
+import type { ClusterView } from '../../contract/model.ts';
 import { survived } from '../../contract/survival.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
@@ -33,9 +33,9 @@ export const planCommands = [
     async run(given, client, name) {
       const { fleet, existing } = await findDescribed(client, name, given);
       if (existing && existing.lifecycle !== 'destroying') note(`${name} exists. Continuing with the missing steps.`);
-      if (existing) await agreeToPlan(client, given, existing);
+      const consent = existing && (await agreeToPlan(given, existing, await planOf(client, existing)));
       const { clusterId, operationId } = existing
-        ? await client.clusters.apply({ name, plan: null, why: null, consent: consentToRestarts(existing) })
+        ? await client.clusters.apply({ name, plan: null, why: null, consent })
         : await create(given, client, await newCluster(fleet, name, given));
       const operation = await follow(client, operationId);
       const access = await client.clusters.access({ clusterId });
@@ -77,6 +77,8 @@ export const planCommands = [
   }),
 ];
 
+const planOf = (client: EngineClient, { clusterId }: ClusterView) => client.clusters.plan({ clusterId });
+
 function namedCluster(text: string | undefined): string {
   if (text === undefined) throw new UsageError('give a cluster, or --file');
   return parseName(text);
@@ -105,8 +107,8 @@ async function create(given: Consent, client: EngineClient, request: ClusterRequ
 
 async function apply(client: EngineClient, name: string, given: Given<typeof applyOptions>): Promise<void> {
   const existing = (await client.fleet.get()).clusters.find((one) => one.name === name);
-  if (existing !== undefined && given.plan === undefined) {
-    const plan = await client.clusters.plan({ clusterId: existing.clusterId });
+  const plan = existing && (await planOf(client, existing));
+  if (existing && plan && given.plan === undefined) {
     checkPlan(plan);
     const result = { changes: plan.changes, plan };
     if (plan.changes > 0 || existing.lifecycle !== 'provisioned')
@@ -117,10 +119,9 @@ async function apply(client: EngineClient, name: string, given: Given<typeof app
   }
   if (existing === undefined && given.plan === undefined && !given.yes)
     throw new UsageError(`there is no cluster ${name} yet. Plan it first: synod cluster plan ${name} --hosts a,b,c`);
-  if (existing !== undefined) await agreeToPlan(client, given, existing);
-  const { plan = null, why = null } = given;
-  const consent = existing && consentToRestarts(existing);
-  const { operationId, clusterId } = await client.clusters.apply({ name, plan, why, consent });
+  const consent = existing && plan && (await agreeToPlan(given, existing, plan));
+  const { plan: hash = null, why = null } = given;
+  const { operationId, clusterId } = await client.clusters.apply({ name, plan: hash, why, consent });
   // Without --plan: after some steps, the rest is a different plan.
   const operation = await follow(client, operationId, commandLine(['cluster', 'apply', name, '--yes']));
   printOutcome(given, operation, { clusterId });

@@ -39,6 +39,13 @@ export function Maintenance({ cluster }: { cluster: ClusterView }) {
           />
         )}
         <WorkRow
+          title="Plan"
+          verb="Review"
+          said="Checks the hosts, and shows the changes that bring them to the desired state."
+          testId="apply-open"
+          onClick={() => openClusterDialog('apply', clusterId)}
+        />
+        <WorkRow
           title="Quota, history, limits and metrics"
           verb="Change"
           said={

@@ -2,6 +2,7 @@
 import { type ReactNode, useState } from 'react';
 import { timeoutBounds } from '../../../../cluster-node/contract/node-config.ts';
 import type { ConfigureRequest } from '../../../../electron/contract/clusters.ts';
+import { consentToRestarts } from '../../../../electron/contract/consent.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { readDuration } from '../../../../electron/contract/quantities.ts';
 import { notAppliedOf } from '../../../../electron/contract/settings.ts';
@@ -69,8 +70,11 @@ export function ApplyDialog({ cluster, onClose }: ClusterDialogProps) {
       asksWhy
       order={{ clusterId: cluster.clusterId }}
       preview={planPreview}
-      run={(_, { shown, why }) => applyPlan(shown, why)}
+      run={(_, { shown, why }) => applyPlan(shown, why, consentToRestarts(cluster, shown))}
     >
+      {cluster.hasUnrecordedMembers && (
+        <p>The members were changed elsewhere. If an etcd client did that, apply this plan to record the change.</p>
+      )}
       {waiting !== '' && <Sentences tone="warning" items={[`Saved, but not applied: ${waiting}.`]} />}
     </ChangeDialog>
   );

@@ -1,4 +1,4 @@
-/** A cluster's settings, the plan that brings its hosts to them, its audit, and apart from these its end. */
+/** A cluster's settings,  its audit, and apart from these its end. */
 import { useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { AuditTable } from '../../../actions/audit/audit-table.tsx';
@@ -13,16 +13,12 @@ import { FailureNote } from '../../../ui/failure-note.tsx';
 import { RunbookLink } from '../../../ui/runbook-link.tsx';
 import { WorkRow } from '../../../ui/work-row.tsx';
 import { Maintenance } from './maintenance.tsx';
-import { PlanCard } from './plan-card.tsx';
 import { SharedCard } from './shared-card.tsx';
 
 export function SettingsTab({ cluster }: { cluster: ClusterView }) {
   const { clusterId } = cluster;
-  // "Continue" leads here. The card keeps its place while the tab is open.
-  const [isPlanFirst] = useState(cluster.change?.remedies?.[0]?.kind === 'applyPlan');
   return (
     <>
-      {isPlanFirst && <PlanCard cluster={cluster} />}
       <div className="grid grid-cols-[repeat(auto-fit,minmax(420px,1fr))] gap-3.5">
         <Maintenance cluster={cluster} />
         <div className="grid gap-3.5">
@@ -30,7 +26,6 @@ export function SettingsTab({ cluster }: { cluster: ClusterView }) {
           <SharedCard cluster={cluster} />
         </div>
       </div>
-      {!isPlanFirst && <PlanCard cluster={cluster} />}
       <AuditCard cluster={cluster} />
       <Card title="Destroy" aside="cannot be undone" className="mt-6 border-edge">
         <ul>
@@ -87,7 +82,7 @@ function UpgradeCard() {
     <Card title="Upgrade" aside={<RunbookLink runbook="upgrade-gone-wrong" isShort />}>
       <p>
         This console installs release <span className="font-mono text-xs">{release}</span>.{' '}
-        <span className="text-dim">If a node runs another one, the plan below upgrades the nodes one by one.</span>
+        <span className="text-dim">If a node runs another one, applying the plan upgrades the nodes one by one.</span>
       </p>
     </Card>
   );

@@ -3,10 +3,10 @@
  * plan shows what that means for them, and an apply does it. A restore or recovery is taken back on the hosts at once.
  */
 import { notAppliedOf } from '../../../contract/settings.ts';
-import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';
 import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
-import { joiningOf, unfinishedBesideKeys, unfinishedOf } from '../../monitoring/status/unfinished.ts';
+import { joiningOf, mayHaveJoined, unfinishedOf } from '../../monitoring/status/unfinished.ts';
 import { type Abandoned, unfinishedKeys } from '../../state/certificates/pure/keys-state.ts';
 import { remediesOf } from '../../state/failures/pure/advice.ts';
 import { consequenceForOrder, hasOrder, whyOrderStays } from './abandon-order.ts';
@@ -28,7 +28,7 @@ export const abandon: ActionKind<ActionOf<'abandon'>> = {
   words: () => ({ run: 'Abandon' }),
   alias: 'give up cancel undo unfinished',
   offers: (status) =>
-    (unfinishedBesideKeys(status).length > 0 || keysGivenUp(status) !== null) && whyOrderStays(status).length === 0
+    (isBesideKeys(status) || keysGivenUp(status) !== null) && whyOrderStays(status).length === 0
       ? [{ kind: 'abandon', clusterId: status.cluster.clusterId }]
       : [],
   already: (status) =>
@@ -62,6 +62,8 @@ export const abandon: ActionKind<ActionOf<'abandon'>> = {
   },
 };
 
+const isBesideKeys = (status: ClusterStatus) => unfinishedOf(status).some(({ kind }) => kind !== 'certificates');
+
 function identify(status: ClusterStatus): string {
   const { members, cluster } = status;
   if (hasOrder(status)) return `order ${cluster.order?.generation.startedAtUnixMs ?? cluster.lifecycle}`;
@@ -71,7 +73,7 @@ function identify(status: ClusterStatus): string {
 
 /** Clients may have new files already, so a replacement of certificates is never given up along with another change. */
 function isOnlyKeys(status: ClusterStatus): boolean {
-  return unfinishedBesideKeys(status).length === 0 && status.cluster.lastApplied === undefined;
+  return !isBesideKeys(status) && status.cluster.lastApplied === undefined;
 }
 
 function keysGivenUp(status: ClusterStatus): Abandoned | null {
@@ -94,8 +96,7 @@ function consequence(status: ClusterStatus): Draft {
   if (hasOrder(status)) return consequenceForOrder(status);
   const refusals = [];
   const keysStay = isOnlyKeys(status) ? whyKeysStay(status) : null;
-  // Giving up a node that has become a voter unseen could take the quorum for good.
-  if (joiningOf(status).length > 0 && isServing(status) !== true)
+  if (mayHaveJoined(status))
     refusals.push('Only a quorum knows whether the new node votes already.', ...nextStepsOf(status));
   else if (keysStay !== null) refusals.push(keysStay, ...unfinishedKeys(status));
   const after = connectivityNow(status);
@@ -104,10 +105,11 @@ function consequence(status: ClusterStatus): Draft {
 }
 
 function effectsOf(status: ClusterStatus): string[] {
-  const { members, cluster, keys } = status;
+  const { members, cluster, keys, storedChange } = status;
   const ofKeys = keysGivenUp(status);
   if (ofKeys !== null) return [afterKeys[ofKeys]];
   const effects = [
+    ...(storedChange?.skipsDone ? [`The rest of “${storedChange.title}” is given up. What it has done stays.`] : []),
     ...joiningOf(status).map(({ name }) => `${name}, which does not vote, is to be removed with its data.`),
     ...members
       .filter(({ moving }) => moving)

@@ -30,7 +30,7 @@ export function applyStep(
       const settings = settingsChangeTo(file.settings.settings);
       if (settingDifferences(parts.store.cluster(clusterId), file).length > 0)
         await configure(parts, { clusterId, ...file.settings, settings }, run.operationId);
-      return beginPart(work, apply, { order: { clusterId } });
+      return beginPart(work, apply, { order: { clusterId }, ...(stopsWrites && { acceptOutage: true }) });
     },
   };
 }

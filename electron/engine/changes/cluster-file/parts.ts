@@ -42,6 +42,7 @@ export function clusterIdOf({ parts }: FileWork, name: string): string {
 export interface Objections {
   readonly refusals?: readonly string[];
   readonly warnings?: readonly string[];
+  readonly losses?: readonly string[] | undefined;
   readonly remedies?: readonly Remedy[] | undefined;
 }
 

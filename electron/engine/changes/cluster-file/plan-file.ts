@@ -107,6 +107,7 @@ export function showPlan(facts: FileFacts): FilePlan {
     survival,
     refusals,
     warnings: [...new Set(objections.flatMap((one) => one.warnings ?? []))],
+    losses: [...new Set(objections.flatMap((one) => one.losses ?? []))],
     ...remediesOf(objections),
     hash: refusals.length > 0 ? null : createHash('sha256').update(canonicalJson(agreed)).digest('hex').slice(0, 16),
   };

@@ -2,6 +2,7 @@
 import type { ClusterFile } from '../../../contract/cluster-file-format.ts';
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import { labelOf } from '../../../contract/labels.ts';
+import { hasRestarts } from '../../../contract/plan.ts';
 import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
 import { lacksItsData } from '../../monitoring/status/lost-quorum.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
@@ -11,6 +12,7 @@ import { limitMs } from '../../state/failures/limits.ts';
 import { type Advice, advice, failureAsAdvice, objections } from '../../state/failures/pure/advice.ts';
 import { reconfigured, type StoredCluster } from '../../state/store/records.ts';
 import { observeStored, planApply, previewApply } from '../clusters/provisioning.ts';
+import { settingLosses, settingRefusals } from '../install/cluster/new-settings.ts';
 import { runsOf } from '../runner/admission.ts';
 import { conflictRefusals } from '../runner/conflicts.ts';
 import { follow, isHeardSince } from '../runner/follow.ts';
@@ -60,7 +62,8 @@ export async function changes(parts: FileReader, wish: Wish): Promise<Steps> {
     (differences.length === 0 || members.steps.length === 0) &&
     !placed.some(({ host }) => changesLeaderSite(file, host));
   const runs = (isForeseen && looked.runs) || runsOf(planApply({}, observeStored(parts, cluster.clusterId)));
-  const stopsWrites = (!isForeseen || hasRestarts(looked)) && !needsStart && hosts.length < 3;
+  const needsAll = (!isForeseen || hasRestarts(looked)) && !needsStart && hosts.length < 3;
+  const stopsWrites = needsAll || looked?.stopsWrites === true;
   const apply = (title: string) => applyStep(wish, { title, runs, stopsWrites });
   const title = differences.length > 0 ? `Change ${differences.join(', ')}` : 'Apply the pending changes to the hosts';
   const steps =
@@ -70,8 +73,10 @@ export async function changes(parts: FileReader, wish: Wish): Promise<Steps> {
 
   // What stands in the way of an apply does not hold up the changes that need none.
   const mayWait = !isNeeded && !needsStart && (members.steps.length > 0 || isRelabelled);
+  const wanted = reconfigured(cluster, file.settings);
   const others: Objections[] = [
     members,
+    looked === null ? objections(settingRefusals(status, wanted), settingLosses(wanted)) : {},
     objections(looked === null && isOwed ? away.flatMap((one) => whyAway(parts, one)) : [], sayUnmanaged(status)),
     mayWait && looked?.refusals.length ? { warnings: looked.refusals, remedies: looked.remedies } : (looked ?? {}),
     looked?.refusals.length && needsStart && cluster.lifecycle === 'incomplete' ? startOver(cluster) : {},
@@ -154,10 +159,6 @@ async function lookAtHosts(
 function isUnfinished(status: ClusterStatus): boolean {
   const { lifecycle, lastApplied } = status.cluster;
   return lifecycle !== 'provisioned' || lastApplied !== undefined || hasUnrecordedMembers(status);
-}
-
-function hasRestarts({ hosts }: ClusterPlan): boolean {
-  return hosts.some(({ steps }) => steps.some(({ change }) => change === 'restart'));
 }
 
 /** A node's configuration says whether it is in the leader's site. */

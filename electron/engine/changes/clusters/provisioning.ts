@@ -4,6 +4,7 @@
  */
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import type { HostAddress } from '../../../contract/model.ts';
+import { hasRestarts } from '../../../contract/plan.ts';
 import { orderBeforeApply, unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { type Advice, objections } from '../../state/failures/pure/advice.ts';
 import { counted } from '../../state/failures/pure/wording.ts';
@@ -11,7 +12,7 @@ import type { StoredCluster, StoredHost, StoredMember } from '../../state/store/
 import { setLifecycle } from '../generations/phases.ts';
 import { refuseEmptied } from '../install/cluster/emptied.ts';
 import { checkHosts, hostsLeft, namesOf, reportHostsAway } from '../install/cluster/hosts-away.ts';
-import { observeQuota } from '../install/cluster/low-quota.ts';
+import { observeSettings } from '../install/cluster/new-settings.ts';
 import * as phase from '../install/cluster/phases.ts';
 import { findPlan, planStoredCluster, refusedPlan, withVersions } from '../install/cluster/planning.ts';
 import {
@@ -22,6 +23,7 @@ import {
   type RolloutStep,
   rowsOn,
 } from '../install/cluster/rollout.ts';
+import { isAboveQuota } from '../install/cluster/some-hosts.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { hostStepsOf } from '../install/host/host-apply.ts';
 import type { PlanRecord } from '../install/plan/plan-record.ts';
@@ -37,6 +39,7 @@ import { whyBehind } from '../record/shared-record.ts';
 import { refusedBy, runsOf } from '../runner/admission.ts';
 import type { Change, Plan } from '../runner/change.ts';
 import { unfinishedChange } from '../runner/conflicts.ts';
+import { needsEveryVoter } from '../runner/consent.ts';
 
 export interface ApplyOptions {
   /** Missing: "Apply to" the cluster. */
@@ -93,7 +96,7 @@ export function planApply(options: ApplyOptions, facts: ApplyFacts): Plan<Provis
     phase.readRecord,
     { ...checkHosts(follows ? 'majority' : facts.isNew ? 'allToBegin' : 'allWhileServing'), rows: hostRows },
     refuseEmptied(before),
-    ...(facts.isNew || wanted.settings?.quotaBytes === undefined ? [] : [refuseLowQuota]),
+    ...(facts.isNew ? [] : [checkSettings]),
     ...(agreed === null ? [] : [phase.refuseStalePlan(agreed)]),
     ...(follows ? [phase.leaveStopped] : []),
     phase.countChanges,
@@ -158,11 +161,11 @@ const endWithoutSomeHosts: readonly RolloutStep[] = [
   reportHostsAway(hostsLeft),
 ];
 
-const refuseLowQuota: ClusterStep = {
-  title: 'Refuse a quota below the data',
+const checkSettings: ClusterStep = {
+  title: 'Hold the settings against the present facts',
   risk: 'none',
   async run({ parts, cluster, run }) {
-    const refusals = await observeQuota(parts, cluster, run.signal);
+    const refusals = await observeSettings(parts, cluster, run.signal);
     if (refusals.length > 0) throw refusedBy(objections(refusals, []));
   },
 };
@@ -212,5 +215,12 @@ export async function previewApply(
   if (plan.hash === null) return plan;
   const agreed = findPlan(parts, cluster.name, plan.hash);
   const runs = runsOf(planApply({ agreed }, observeStored(parts, cluster.clusterId)));
-  return { ...withLeftovers(plan, parts, cluster), runs };
+  const status = parts.nodes.status(cluster.clusterId);
+  const { working, voters, quorumSize } = status;
+  // Above the quota, a restart may be the only repair. Otherwise it waits for the other nodes.
+  const stopsWrites =
+    hasRestarts(plan) && isAboveQuota(status) && working.length <= quorumSize && !needsEveryVoter(status);
+  const outage = `Only ${working.length} of ${voters.length} voters work, so each restart takes the quorum: reads, deletes and leases stop too for some seconds.`;
+  const ofOutage = stopsWrites && { stopsWrites, warnings: [outage, ...plan.warnings] };
+  return { ...withLeftovers(plan, parts, cluster), runs, ...ofOutage };
 }

@@ -1,5 +1,6 @@
 /** Computes from current observations how a change of members affects the quorum, and what prevents it. Pure. */
 import { majorityOf } from '../../../../cluster-node/contract/configuration.ts';
+import { clientEndpointOf } from '../../../../cluster-node/contract/node-addresses.ts';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { Labels } from '../../../contract/labels.ts';
 import type { MembersChange, QuorumAt } from '../../../contract/members.ts';
@@ -11,10 +12,13 @@ import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
 import { hangingDisks } from '../../monitoring/status/node-words.ts';
 import { wayOut } from '../../monitoring/status/refused-data.ts';
 import { type PlacedVoter, placedVoters, risksIn, survivalOf } from '../../monitoring/status/survival.ts';
-import { type Advice, advice, joined, remediesOf } from '../../state/failures/pure/advice.ts';
+import { type Advice, advice, asLoss, joined, remediesOf } from '../../state/failures/pure/advice.ts';
 import type { StoredMember } from '../../state/store/records.ts';
+import { settingLosses, settingRefusals } from '../install/cluster/new-settings.ts';
 import { consentOf } from '../runner/consent.ts';
 import { hasOtherPorts } from './newcomer.ts';
+
+const IN_USE_WITHIN_MS = 60_000;
 
 export interface Situation {
   readonly change: MembersChange;
@@ -38,6 +42,8 @@ export interface Situation {
 export function consequencesOf(input: Situation) {
   const quorums = quorumsOf(input);
   const worst = Math.min(...quorums.map(({ tolerates }) => tolerates));
+  // A node that is installed or moved gets the settings that wait for an apply.
+  const getsSettings = input.change.kind !== 'remove';
   const isMove = input.change.kind === 'move';
   const stopsWrites = isMove && worst < 0;
   const serving = input.status.working.filter((slot) => slot !== input.member?.memberSlot);
@@ -48,11 +54,16 @@ export function consequencesOf(input: Situation) {
     title: titleOf(input),
     refusals: [
       ...input.unfit,
+      ...(getsSettings ? settingRefusals(input.status, input.status.cluster) : []),
       ...lateOptions(input),
       ...refusalsOf(input, quorums),
       ...besideMaintenance(input, quorums),
     ],
-    warnings: [...warningsOf(input, quorums), ...(input.isOneOfSeveral ? [] : placing)],
+    warnings: [
+      ...warningsOf(input, quorums),
+      ...(getsSettings ? settingLosses(input.status.cluster) : []),
+      ...(input.isOneOfSeveral ? [] : placing),
+    ],
     survival,
     quorums,
     stopsWrites,
@@ -179,12 +190,12 @@ function besideMaintenance({ status, member }: Situation, [now, ...later]: reado
   return [advice(text, ...(held.remedies ?? []))];
 }
 
-function warningsOf(input: Situation, quorums: readonly QuorumAt[]): string[] {
-  const { status, member, change } = input;
+function warningsOf(input: Situation, quorums: readonly QuorumAt[]): Advice[] {
+  const { status, member, change, hosts } = input;
   const [now] = quorums;
   const during = quorums.find(({ when }) => when === 'during');
   const after = quorums.find(({ when }) => when === 'after');
-  const warnings: string[] = [];
+  const warnings: Advice[] = [];
   if (during && during.tolerates < 0)
     warnings.push(
       `Writes stop while ${member?.name} is down: ${during.working} of ${during.voters} voters would work.`,
@@ -202,6 +213,14 @@ function warningsOf(input: Situation, quorums: readonly QuorumAt[]): string[] {
     );
   else if (member?.former)
     warnings.push(`The data of ${member.name} may be the last copy of writes that the recovery lacks.`);
+  const servedMsAgo = status.members.find(({ nodeId }) => nodeId === member?.nodeId)?.sample?.serving?.servedMsAgo;
+  if (
+    member &&
+    (servedMsAgo ?? Infinity) < IN_USE_WITHIN_MS &&
+    change.kind !== 'move' &&
+    hosts.coming !== hosts.present
+  )
+    warnings.push(`Clients use ${member.name}. Those that know only ${clientEndpointOf(member)} lose the cluster.`);
   warnings.push(...optionsOf(input), ...hangingDisks(status), ...(input.doubts ?? []));
   const unheard = unheardOf(status, member);
   if (unheard !== null) warnings.push(unheard);
@@ -226,7 +245,7 @@ function lateOptions(input: Situation): string[] {
 }
 
 /** Says so if the new node's folder is not the one that the operator may expect. */
-function optionsOf(input: Situation): string[] {
+function optionsOf(input: Situation): Advice[] {
   const { change, member, begun } = input;
   if (!('hostId' in change) || joinedNode(input) !== null) return [];
   const goTo = `The data of the new node go to ${sayFolder(change.dataFolder)}`;
@@ -236,7 +255,9 @@ function optionsOf(input: Situation): string[] {
     const chosen = input.status.members.find(({ dataFolder }) => dataFolder);
     if (change.dataFolder !== null || !chosen?.dataFolder) return [];
     return [
-      `${goTo}, which may be on the system disk; ${chosen.name} has its data in ${chosen.dataFolder}. Name a folder to use a data disk.`,
+      asLoss(
+        `${goTo}, which may be on the system disk; ${chosen.name} has its data in ${chosen.dataFolder}. Name a folder to use a data disk.`,
+      ),
     ];
   }
   if (member.dataFolder !== change.dataFolder)

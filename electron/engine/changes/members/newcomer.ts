@@ -1,5 +1,7 @@
 /** Determines a new node of a cluster, and what prevents it from running on its host. */
 import { memberAddressSchema } from '../../../../cluster-node/contract/node-config.ts';
+import { storeBytesOn } from '../../../../cluster-node/contract/store-memory.ts';
+import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { MembersChange } from '../../../contract/members.ts';
 import { FailureError } from '../../state/failures/failure.ts';
@@ -133,7 +135,14 @@ export async function unfitFor(parts: ClusterContext, cluster: StoredCluster, ch
   const others = await Promise.all(members.map((member) => plannedHost(parts, member.hostId, member)));
   const same = others.filter((other) => isSamePlace(other, planned));
   const elsewhere = otherPlace(parts, change.hostId, cluster.place);
+  const held = Math.max(
+    0,
+    ...parts.nodes.status(cluster.clusterId).members.map(({ sample }) => sample?.store?.bytes ?? 0),
+  );
+  const spare = storeBytesOn(planned.gathered?.facts.memoryBytes ?? Infinity);
+  const tooSmall = `Keys and history take ${formatBytes(held)}, and ${host.name} has memory for ${formatBytes(spare)}: its node would refuse every put. Name a larger host.`;
   return [
+    ...(held > spare ? [tooSmall] : []),
     ...refusals.map((text) => ({ text, remedies })),
     ...elsewhere,
     ...(await unsignableNodes(parts, cluster, [nodeAddressesOf(host)])),

@@ -8,6 +8,7 @@ import { isServing } from '../../monitoring/status/cluster-status.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { type Advice, advice, joined } from '../../state/failures/pure/advice.ts';
 import { generationOf, sharesPort } from '../../state/store/records.ts';
+import { settingLosses } from '../install/cluster/new-settings.ts';
 import { isMajority } from '../install/cluster/some-hosts.ts';
 import { differ, sayUnused } from '../install/plan/one-side.ts';
 import type { RecoveryFacts } from './facts.ts';
@@ -255,7 +256,7 @@ function formerWarnings(
 
 function otherWarnings({ cluster, releaseVersion }: RecoveryFacts, survivors: readonly RecoveredNode[]): Advice[] {
   const unmanaged = (cluster.unmanaged ?? []).map(({ name }) => name);
-  const warnings: Advice[] = [];
+  const warnings = settingLosses(cluster);
   if (unmanaged.length > 0)
     warnings.push(`No console has installed ${listed(unmanaged)}: stop that by hand. Its disk is not read.`);
   if (cluster.releaseVersion !== releaseVersion)

@@ -1,7 +1,8 @@
 /** What speaks against a restore in place. Pure. */
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { formatBytes, listed } from '../../../../cluster-node/contract/wording.ts';
 import { wayToRenew } from '../../../contract/certificates.ts';
-import { type Advice, advice } from '../../state/failures/pure/advice.ts';
+import { type Advice, advice, asLoss } from '../../state/failures/pure/advice.ts';
+import { settingLosses } from '../install/cluster/new-settings.ts';
 import { isMajority } from '../install/cluster/some-hosts.ts';
 import type { RestoreFacts } from './facts.ts';
 
@@ -53,7 +54,11 @@ function sayAuth({ now, after }: RestoreFacts['auth']): string[] {
 
 export function warningsOf({ cluster, source, auth, away, stopped, releaseVersion }: RestoreFacts): Advice[] {
   const unmanaged = (cluster.unmanaged ?? []).map(({ name }) => name);
+  const [bytes, quota] = [source.backup?.snapshotBytes ?? 0, cluster.settings?.quotaBytes ?? Infinity];
+  const tooLarge = `The backup has ${formatBytes(bytes)}, so every put would be refused until you raise the quota of ${formatBytes(quota)}.`;
   return [
+    ...(bytes > quota ? [asLoss(tooLarge)] : []),
+    ...settingLosses(cluster),
     ...source.warnings,
     ...sayAuth(auth),
     ...away.map(

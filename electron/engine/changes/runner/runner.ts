@@ -21,6 +21,7 @@ import {
 import { resultOf } from './outcomes.ts';
 import { finish, markInterrupted } from './progress.ts';
 import { runSteps, takesLock } from './run-steps.ts';
+import { watchPuts } from './stopped-puts.ts';
 
 /** Returns without waiting for the operation. Throws the errors of `observe` and `admit`. */
 export async function beginChange<Order, Facts, Context extends RunnerContext, Cluster extends StoredCluster | null>(
@@ -90,6 +91,7 @@ function underLock(
       : lockForParts(parts.newLock(title, { run, log }), run);
     const asPart = { askedBy: operationId, outer: claim.shared, why };
     const work = { parts, cluster, claim, run: claim.run, log, consent, asPart };
+    const checkPuts = watchPuts(parts, admitted);
     try {
       if (planLater) await runSteps(work, { name, plan: admitted });
       const planned = planLater ? await planWithin(work, job) : { plan: admitted as AnyPlan, consent };
@@ -101,6 +103,7 @@ function underLock(
       await claim.succeed(resultOf(outcome).detail).catch((error: unknown) => fail(work, planned.plan, { error }));
       // Last of all: from here on, the same command is a new order.
       if (typeof outcome === 'string') finish(parts.store, planned.plan);
+      checkPuts(resultOf(outcome).detail);
       return outcome;
     } catch (error) {
       const cause = claim.loss ?? error;

@@ -8,8 +8,12 @@ import { unfinishedGeneration } from './unfinished-order.ts';
 /** True for a voter that was installed, and whose host reports without it. */
 export function isMissing({ cluster, hosts, vouchedFor }: ClusterStatus, member: MemberStatus): boolean {
   const { fresh, standing, memberSlot, hostId, nodeId } = member;
-  if (fresh || standing !== 'voter' || cluster.lifecycle !== 'provisioned' || vouchedFor.includes(memberSlot))
-    return false;
+  const { lifecycle, wasProvisioned, beginnings } = cluster;
+  // An unfinished creation, restore or recovery may not have reached the host yet.
+  const isInterrupted =
+    lifecycle === 'incomplete' && (wasProvisioned || beginnings) && unfinishedGeneration(cluster) === null;
+  const wasInstalled = lifecycle === 'provisioned' || isInterrupted;
+  if (fresh || standing !== 'voter' || !wasInstalled || vouchedFor.includes(memberSlot)) return false;
   return hosts.get(hostId)?.foundNodeIds?.includes(nodeId) === false;
 }
 

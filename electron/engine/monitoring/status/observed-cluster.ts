@@ -17,6 +17,7 @@ import type { Labelled } from '../../../contract/labels.ts';
 import type { ClusterView, Failure, FaultView, HostFacts } from '../../../contract/model.ts';
 import type { ReseedCommand } from '../../../contract/reseed-command.ts';
 import type { KeysState } from '../../state/certificates/pure/keys-state.ts';
+import type { UnfinishedChange } from '../../state/store/records.ts';
 
 /** Maximum age of a current observation, in milliseconds. Samples arrive once a second. */
 export const FRESH_MS = 3000;
@@ -150,6 +151,8 @@ export interface ObservedCluster {
   readonly consoleProbes?: readonly ConsolePath[];
   /** The title of the change that this console is making. */
   readonly runningChange?: string | undefined;
+  /** What the runner has stored of a change that has not succeeded. */
+  readonly storedChange?: UnfinishedChange | null;
   /** This console has lately stood still. */
   readonly isConsoleSlow?: boolean;
   readonly trends?: Trends | undefined;

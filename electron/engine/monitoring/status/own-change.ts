@@ -3,10 +3,8 @@ import type { OwnChange } from '../../../../cluster-node/judgement/evidence.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 import { maintenanceOf } from './maintenance.ts';
-import { sayBehind, unfinishedOf } from './unfinished.ts';
-import { orderInTheWay, unfinishedReseed } from './unfinished-order.ts';
-
-const RESEEDS = { restore: 'a restore', undoRestore: 'going back to earlier data', recover: 'a recovery' };
+import { unfinishedOf } from './unfinished.ts';
+import { orderInTheWay } from './unfinished-order.ts';
 
 export function ownChangeOf(status: ClusterStatus): (OwnChange & { readonly advice: Advice }) | null {
   const { runningChange: running, cluster } = status;
@@ -20,13 +18,9 @@ export function ownChangeOf(status: ClusterStatus): (OwnChange & { readonly advi
       advice: `Wait until “${running}” has ended.`,
     };
   // A former member is the result of a recovery that has finished.
-  const [unfinished] = unfinishedOf({ ...status, leaving: status.leaving.filter(({ former }) => !former) });
-  if (unfinished !== undefined)
-    return {
-      state: orderInTheWay(status) === null ? 'interrupted' : 'blocking',
-      clause: clauseOf(status),
-      advice: unfinished,
-    };
+  const { clause, advice: wayOn } = unfinishedOf(status).find(({ kind }) => kind !== 'former') ?? {};
+  if (clause && wayOn)
+    return { state: orderInTheWay(status) === null ? 'interrupted' : 'blocking', clause, advice: wayOn };
   if (held !== undefined) {
     const host = status.hosts.get(held.hostId)?.name ?? held.hostId;
     const end = advice(`End the maintenance of ${host} when the work is done.`, { kind: 'endMaintenance', host });
@@ -42,14 +36,4 @@ export function ownChangeOf(status: ClusterStatus): (OwnChange & { readonly advi
       { kind: 'abandonChange', cluster: cluster.name },
     ),
   };
-}
-
-function clauseOf(status: ClusterStatus): string {
-  const { cluster, keys } = status;
-  if (sayBehind(status).length > 0) return 'another console has changed the cluster';
-  if (cluster.lifecycle === 'destroying') return 'its destruction did not finish';
-  const reseed = unfinishedReseed(cluster);
-  if (reseed !== null) return `${RESEEDS[reseed.kind]} did not finish`;
-  if (cluster.lifecycle === 'incomplete') return 'the last change did not finish';
-  return keys?.replacement ? 'a change of certificates is unfinished' : 'a change of members did not finish';
 }

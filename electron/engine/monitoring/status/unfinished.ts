@@ -1,22 +1,40 @@
 /** Changes of a cluster that were started and not finished, each with the way to finish it. Pure. */
 
+import type { Remedy } from '../../../contract/remedies.ts';
 import { sayLaterAuthority, underLaterAuthority, unfinishedKeys } from '../../state/certificates/pure/keys-state.ts';
-import { type Advice, advice } from '../../state/failures/pure/advice.ts';
-import type { ClusterStatus } from './cluster-status.ts';
+import { type Advice, advice, joined } from '../../state/failures/pure/advice.ts';
+import { type ClusterStatus, isServing } from './cluster-status.ts';
 import { sayLaterGeneration, sayRival } from './generations.ts';
+import { isMissing } from './lost-quorum.ts';
 import type { MemberStatus } from './member-status.ts';
+import { adviceWhileMissing } from './next-steps.ts';
 import type { MemberDesired } from './observed-cluster.ts';
 import { isUnproven, orderInTheWay, sayUnfinishedReseed, unfinishedReseed } from './unfinished-order.ts';
 
-export function unfinishedOf(status: ClusterStatus): Advice[] {
-  return [...unfinishedBesideKeys(status), ...(sayBehind(status).length > 0 ? [] : unfinishedKeys(status))];
+interface Unfinished {
+  readonly kind: 'behind' | 'order' | 'apply' | 'steps' | 'members' | 'former' | 'certificates';
+  /** For the headline. */
+  readonly clause: string;
+  readonly advice: Advice;
 }
 
-/** Without a replacement of certificates. */
-export function unfinishedBesideKeys(status: ClusterStatus): Advice[] {
+const ORDERS = { restore: 'a restore', undoRestore: 'going back to earlier data', recover: 'a recovery' };
+
+const all = (kind: Unfinished['kind'], clause: string, texts: readonly Advice[]) =>
+  texts.map((one) => ({ kind, clause, advice: one }));
+
+/** The most pressing first. The status, its remedies and `abandon` all ask this. */
+export function unfinishedOf(status: ClusterStatus): Unfinished[] {
   // A console that is behind would advise on members that the cluster no longer has.
-  const behind = sayBehind(status);
-  return behind.length > 0 ? behind : [...unfinishedSetup(status), ...unfinishedMembers(status)];
+  const behind = all('behind', 'another console has changed the cluster', sayBehind(status));
+  if (behind.length > 0) return behind;
+  return [
+    ...unfinishedSetup(status),
+    ...all('steps', 'the last change did not finish', unfinishedSteps(status)),
+    ...all('members', 'a change of members did not finish', unfinishedMembers(status)),
+    ...all('former', 'a former member is left', formerMembers(status)),
+    ...all('certificates', 'a change of certificates is unfinished', unfinishedKeys(status)),
+  ];
 }
 
 export function sayBehind(status: ClusterStatus): Advice[] {
@@ -30,20 +48,38 @@ export function joiningOf({ members }: ClusterStatus): MemberStatus[] {
   return members.filter(({ standing }) => standing !== 'voter');
 }
 
-function unfinishedSetup(status: ClusterStatus): Advice[] {
-  const { name: cluster, lifecycle } = status.cluster;
-  const order = orderInTheWay(status) ?? sayUnfinishedReseed(status.cluster);
-  if (order !== null && unfinishedReseed(status.cluster)?.stage !== 'abandoned') return [order];
-  const left = order === null ? [] : [order];
-  // An apply would fail again on what is pending or half there.
-  const mayGiveUp = status.cluster.lastApplied !== undefined || joiningOf(status).length > 0;
-  const giveUp = mayGiveUp ? [{ kind: 'abandonChange', cluster } as const] : [];
-  if (lifecycle === 'incomplete')
-    return [
-      ...left,
-      advice('The last change did not finish. Apply the plan to continue.', { kind: 'applyPlan', cluster }, ...giveUp),
-    ];
-  return left;
+/** Giving up a node that has become a voter unseen could take the quorum for good. */
+export function mayHaveJoined(status: ClusterStatus): boolean {
+  return joiningOf(status).length > 0 && isServing(status) !== true;
+}
+
+function abandoning(status: ClusterStatus): Remedy[] {
+  return mayHaveJoined(status) ? [] : [{ kind: 'abandonChange', cluster: status.cluster.name }];
+}
+
+function unfinishedSetup(status: ClusterStatus): Unfinished[] {
+  const { name: cluster, lifecycle, lastApplied } = status.cluster;
+  const reseed = lifecycle === 'destroying' ? null : unfinishedReseed(status.cluster);
+  const ofOrder = [orderInTheWay(status) ?? sayUnfinishedReseed(status.cluster) ?? []].flat();
+  const order = all('order', `${reseed ? ORDERS[reseed.kind] : 'its destruction'} did not finish`, ofOrder);
+  if (lifecycle !== 'incomplete' || (reseed && reseed.stage !== 'abandoned')) return order;
+  // An apply would fail again on what is pending or half there, and refuses a host that was emptied.
+  const giveUp = lastApplied !== undefined || joiningOf(status).length > 0 ? abandoning(status) : [];
+  const missing = status.members.find((member) => isMissing(status, member));
+  const next = missing
+    ? [adviceWhileMissing(status, missing), advice('Then apply the plan.', ...giveUp)]
+    : [advice('Apply the plan to continue.', { kind: 'applyPlan', cluster }, ...giveUp)];
+  return [
+    ...order,
+    ...all('apply', 'the last change did not finish', [joined(['The last change did not finish.', ...next])]),
+  ];
+}
+
+function unfinishedSteps(status: ClusterStatus): Advice[] {
+  if (!status.storedChange?.skipsDone) return [];
+  const { title, done, order } = status.storedChange;
+  const text = `“${title}” did not finish. Run it again to continue after step ${done.length}, or abandon it.`;
+  return [advice(text, ...(order ? [order] : []), ...abandoning(status))];
 }
 
 function unfinishedMembers(status: ClusterStatus): Advice[] {
@@ -52,16 +88,22 @@ function unfinishedMembers(status: ClusterStatus): Advice[] {
   const hostOf = ({ hostId }: MemberDesired) => hosts.get(hostId)?.name ?? hostId;
   const on = (member: MemberDesired) => `${member.name} on ${hostOf(member)}`;
   const folderOf = ({ dataFolder }: MemberDesired) => (dataFolder ? { folder: dataFolder } : {});
-  const replacedBy = ({ nodeId, hostId }: MemberDesired) =>
-    [...members, ...leaving].find((one) => one.hostId === hostId && one.nodeId !== nodeId);
+  // Only the stored order tells a replacement on another host from an addition.
+  const { kind, node: replaced, host } = status.storedChange?.order ?? {};
+  const replacedBy = (member: MemberDesired) =>
+    [...members, ...leaving].find(({ name, hostId }) =>
+      kind === 'replaceNode' && host === hostOf(member)
+        ? name === replaced
+        : hostId === member.hostId && name !== member.name,
+    );
   const joining = lifecycle === 'provisioned' ? joiningOf(status) : [];
-  const giveUp = { kind: 'abandonChange', cluster } as const;
+  const giveUp = abandoning(status);
   const replacing = joining.filter(replacedBy);
   return [
     ...replacing.map((member) => {
-      const node = replacedBy(member)?.name;
-      const text = `${on(member)} is to replace ${node} there. Replace it again to continue.`;
-      return advice(text, { kind: 'replaceNode', cluster, node, host: hostOf(member), ...folderOf(member) }, giveUp);
+      const { name: node, hostId } = replacedBy(member) ?? {};
+      const text = `${on(member)} is to replace ${node}${hostId === member.hostId ? ' there' : ''}. Replace it again to continue.`;
+      return advice(text, { kind: 'replaceNode', cluster, node, host: hostOf(member), ...folderOf(member) }, ...giveUp);
     }),
     ...joining
       .filter((member) => !replacing.includes(member))
@@ -72,7 +114,7 @@ function unfinishedMembers(status: ClusterStatus): Advice[] {
             : `${on(member)} is not in the cluster. Add a new node there, or remove what is left.`,
           { kind: 'addNode', cluster, host: hostOf(member), ...folderOf(member) },
           { kind: 'removeNode', cluster, node: member.name },
-          giveUp,
+          ...giveUp,
         ),
       ),
     ...members
@@ -91,19 +133,27 @@ function unfinishedMembers(status: ClusterStatus): Advice[] {
         advice(`${on(member)} was abandoned. Apply the plan to remove it.`, { kind: 'applyPlan', cluster }),
       ),
     ...leaving
-      // Nodes are not former members for good while the recovery can be abandoned.
-      .filter(({ former }) => former?.hasStoodDown !== false || !isUnproven(status.cluster))
-      .filter(({ hostId, isAbandoned }) => !isAbandoned && !replacing.some((member) => member.hostId === hostId))
+      .filter(({ former, isAbandoned }) => !former && !isAbandoned)
+      .filter((member) => !replacing.some((one) => replacedBy(one) === member))
       .map((member) =>
-        member.former
-          ? sayFormer(member, { cluster, host: hostOf(member) })
-          : advice(
-              `${on(member)} was removed, but its host was not cleaned. Remove the node again. If the host is gone for good, remove it from the fleet.`,
-              { kind: 'removeNode', cluster, node: member.name },
-              { kind: 'forgetHost', host: hostOf(member) },
-            ),
+        advice(
+          `${on(member)} was removed, but its host was not cleaned. Remove the node again. If the host is gone for good, remove it from the fleet.`,
+          { kind: 'removeNode', cluster, node: member.name },
+          { kind: 'forgetHost', host: hostOf(member) },
+        ),
       ),
   ];
+}
+
+/** Nodes are not former members for good while the recovery can be abandoned. */
+function formerMembers(status: ClusterStatus): Advice[] {
+  const { cluster, leaving, hosts } = status;
+  return leaving
+    .filter(({ former }) => former && (former.hasStoodDown || !isUnproven(cluster)))
+    .filter(({ hostId }) => !joiningOf(status).some((member) => member.hostId === hostId))
+    .map((member) =>
+      sayFormer(member, { cluster: cluster.name, host: hosts.get(member.hostId)?.name ?? member.hostId }),
+    );
 }
 
 function sayFormer(

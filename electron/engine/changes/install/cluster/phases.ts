@@ -18,7 +18,7 @@ import { loadedDigestOf } from './certificate-hosts.ts';
 import { hostsLeft } from './hosts-away.ts';
 import { restartInTurn, type Turn } from './rolling.ts';
 import { type Rollout, type RolloutStep, WHOLE } from './rollout.ts';
-import { isAboveQuota, isMajority } from './some-hosts.ts';
+import { isMajority } from './some-hosts.ts';
 import { recordUnmanaged } from './unmanaged-members.ts';
 
 export const QUORUM = { ...WHOLE, step: 'Quorum' };
@@ -230,12 +230,7 @@ async function startAll(rollout: Rollout): Promise<void> {
     // Changes are not undone, because they may be needed to restore the rest of the cluster.
     ...(isPartial(rollout) && { goBack: () => Promise.resolve(null) }),
   }));
-  const isRepair = isAboveQuota(parts.nodes.status(clusterId));
-  await restartInTurn(
-    parts.nodes,
-    { clusterId, turns, consent: rollout.consent, isRepair, away: slotsOf(rollout.away) },
-    run,
-  );
+  await restartInTurn(parts.nodes, { clusterId, turns, consent: rollout.consent, away: slotsOf(rollout.away) }, run);
 }
 
 function slotsOf(hosts: readonly HostApply[]): number[] {

@@ -40,7 +40,7 @@ import {
 } from '../plan/plan-record.ts';
 import { allHosts } from './all-hosts.ts';
 import { leftForLater, lookOrRefuse, wayWithoutHost } from './examine-hosts.ts';
-import { observeQuota } from './low-quota.ts';
+import { observeSettings, settingLosses } from './new-settings.ts';
 import { plannedCas, unsignable } from './planned-cas.ts';
 
 export interface ClusterRequest {
@@ -103,7 +103,7 @@ export async function planStoredCluster(
       [
         (cluster.order ? null : unfinishedGeneration(cluster)) ?? [],
         certificateWarnings(cluster, { dates, nowUnixMs: clock() }),
-        droppedNames(cluster),
+        settingLosses(cluster),
         risksIn(survival),
         emptySite(cluster.settings?.leaderSite, placed),
       ].flat(),
@@ -115,7 +115,7 @@ export async function planStoredCluster(
     cluster,
     wishes.flatMap(({ keys, member }) => (keys === null ? member : [])),
   );
-  refusals.push(...(await observeQuota(parts, cluster)));
+  refusals.push(...(await observeSettings(parts, cluster)));
   return refusals.length > 0 ? refusedPlan(judged, refusals) : planOnHosts(parts, judged, { draft: null, wishes });
 }
 
@@ -336,11 +336,6 @@ async function planOnHosts(
 export function planRecordOf(name: string, draft: ClusterDraft | null, hosts: readonly PlannedOnHost[]): PlanRecord {
   const plan = { name, draft, hosts: [...hosts] };
   return { ...plan, hash: sha256(canonicalPlan(plan)).slice(0, 16) };
-}
-
-function droppedNames({ settings, lastApplied }: StoredCluster): string[] {
-  const dropped = (lastApplied?.settings.tlsSans ?? []).filter((name) => !settings?.tlsSans?.includes(name));
-  return dropped.map((name) => `The certificates lose the name ${name}: clients that use it can no longer connect.`);
 }
 
 /** The plan without steps, with these refusals added. */

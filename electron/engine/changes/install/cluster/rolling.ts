@@ -39,8 +39,6 @@ export interface Rolling {
   readonly turns: readonly Turn[];
   /** Missing: writes may stop only if the quorum needs every voter. */
   readonly consent?: Consent | undefined;
-  /** The restarts may take the quorum for a moment, because clients cannot write without them either. */
-  readonly isRepair?: boolean;
   /** Member slots of the nodes whose hosts were found not to answer. */
   readonly away?: readonly number[];
 }
@@ -50,12 +48,11 @@ type Restarts = Omit<Stopping, 'nodeId'>;
 
 /** Throws the errors of `stopVoter` and FailureError `cutByFault` before the next restart, `notLevel`, and those of a restart. */
 export async function restartInTurn(port: NodePort, rolling: Rolling, run: OperationRun): Promise<void> {
-  const { clusterId, away, isRepair = false } = rolling;
+  const { clusterId, away } = rolling;
   const restarted: Turn[] = [];
   const left = [...rolling.turns];
   let found = await leaderAwaited(port, clusterId, run);
-  const given = rolling.consent ?? consentOf(found, { outage: needsEveryVoter(found) });
-  const consent = { ...given, outage: given.outage || isRepair };
+  const consent = rolling.consent ?? consentOf(found, { outage: needsEveryVoter(found) });
   const restarts: Restarts = { verb: 'restart', consent, away, signal: run.signal };
   try {
     for (let lost = 0; left.length > 0; ) {
@@ -63,7 +60,8 @@ export async function restartInTurn(port: NodePort, rolling: Rolling, run: Opera
       const turn = next(found, left);
       const stop = { ...restarts, nodeId: turn.member.nodeId };
       // Even where writes may stop, a node that is about to work again can prevent that.
-      if (isRepair) await checkStop(port, { ...stop, consent: given }).catch(() => undefined);
+      if (consent.outage && !needsEveryVoter(found))
+        await checkStop(port, { ...stop, consent: { ...consent, outage: false } }).catch(() => undefined);
       const status = await checkStop(port, stop);
       if (isKeptOut(status, turn)) throw cutByFault(status, turn);
       // If the leader has changed meanwhile, another node may be next.

@@ -8,7 +8,7 @@ interface WithRemedies {
 }
 
 /** Complete sentences, and the remedies that they recommend. A plain string has none. */
-export type Advice = string | (WithRemedies & { readonly text: string });
+export type Advice = string | (WithRemedies & { readonly text: string; readonly isLoss?: true });
 
 export function advice(text: string, ...remedies: readonly Remedy[]): Advice {
   return { text, remedies };
@@ -50,7 +50,16 @@ export function failureAsAdvice(failure: NextStep & Pick<Failure, 'message'>): A
   return joined([asSentence(failure.message), nextStepOf({ ...failure, nextStep })]);
 }
 
-/** The fields `refusals`, `warnings` and `remedies` of a plan or preview. */
+/** The fields `refusals`, `warnings`, `losses` and `remedies` of a plan or preview. */
 export function objections(refusals: readonly Advice[], warnings: readonly Advice[]) {
-  return { refusals: refusals.map(textOf), warnings: warnings.map(textOf), ...remediesOf([...warnings, ...refusals]) };
+  const losses = warnings.filter((one) => typeof one !== 'string' && one.isLoss).map(textOf);
+  const texts = {
+    refusals: refusals.map(textOf),
+    warnings: warnings.map(textOf),
+    ...(losses.length > 0 && { losses }),
+  };
+  return { ...texts, ...remediesOf([...warnings, ...refusals]) };
 }
+
+/** A warning that the operator must accept. */
+export const asLoss = (text: string): Advice => ({ text, isLoss: true });

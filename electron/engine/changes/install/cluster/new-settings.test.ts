@@ -1,0 +1,54 @@
+import { expect, it } from 'vitest';
+import type { ClusterSettings } from '../../../../../cluster-node/contract/cluster-settings.ts';
+import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
+import { observedExample } from '../../../monitoring/status/observed-example.ts';
+import { settingLosses, settingRefusals } from './new-settings.ts';
+
+const changed = (before: ClusterSettings, settings: ClusterSettings, electionTimeoutMs = 1000) => ({
+  electionTimeoutMs,
+  settings,
+  lastApplied: { heartbeatMs: 20, electionTimeoutMs: 1000, settings: before },
+});
+const statusWith = (sample: object) =>
+  clusterStatusOf(observedExample({ voters: 3, change: { 1: { sample }, 2: { sample }, 3: { sample } } }));
+
+it.each([
+  ['below the data', 64, 8, 1],
+  ['that holds the data', 64, 10, 0],
+  ['that is reached already', 8, 8, 0],
+])('judges a quota %s', (_, quotaBytes, wanted, refusals) => {
+  const status = statusWith({ store: { bytes: 10, quotaBytes } });
+  expect(settingRefusals(status, changed({}, { quotaBytes: wanted }))).toHaveLength(refusals);
+});
+
+it.each([
+  [99, 1],
+  [100, 0],
+])('holds a limit of %i against 100 connections', (maxConnections, refusals) => {
+  const status = statusWith({ clients: { connections: 100, top: [] } });
+  expect(settingRefusals(status, changed({}, { maxConnections }))).toHaveLength(refusals);
+});
+
+it.each([
+  [150, 1],
+  [161, 0],
+])('holds an election timeout of %i ms against the nearest quorum', (timeoutMs, refusals) => {
+  const status = statusWith({ peers: [{ roundTripMs: 80 }, { roundTripMs: 300 }] });
+  expect(settingRefusals(status, changed({}, {}, timeoutMs))).toHaveLength(refusals);
+});
+
+it.each<[ClusterSettings, ClusterSettings]>([
+  [{}, { autoCompaction: { mode: 'revision', revisions: 5 } }],
+  [{ autoCompaction: { mode: 'revision', revisions: 6 } }, { autoCompaction: { mode: 'revision', revisions: 5 } }],
+  [{}, { quotaBytes: 1 << 30 }],
+  [{ watchProgressMs: 5000 }, {}],
+  [{ listenMetrics: { port: 2381 } }, {}],
+  [{ maxTxnOps: 500 }, {}],
+  [{}, { maxRequestBytes: 65_536 }],
+  [{}, { maxConnections: 64 }],
+  [{ backupEveryMs: 60_000 }, {}],
+  [{ tlsSans: ['a', 'b'] }, { tlsSans: ['a'] }],
+])('names a loss from %j to %j, and none the other way', (more, less) => {
+  const ways = [changed(more, less), changed(less, more), changed(more, more)];
+  expect(ways.map((way) => settingLosses(way).length)).toEqual([1, 0, 0]);
+});

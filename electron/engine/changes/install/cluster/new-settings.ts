@@ -1,0 +1,106 @@
+/** Holds the settings that wait for an apply against what the nodes store and serve now. */
+import {
+  type AutoCompaction,
+  type ClusterSettings,
+  DEFAULT_CONNECTIONS,
+  DEFAULT_REQUEST_BYTES,
+  DEFAULT_TXN_OPS,
+  DEFAULT_WATCH_PROGRESS_MS,
+} from '../../../../../cluster-node/contract/cluster-settings.ts';
+import type { NodeSample } from '../../../../../cluster-node/contract/sample.ts';
+import { formatBytes, formatDuration } from '../../../../../cluster-node/contract/wording.ts';
+import { type SettingName, settingNames, settingTexts } from '../../../../contract/settings.ts';
+import { type ClusterStatus, isServing } from '../../../monitoring/status/cluster-status.ts';
+import { limitMs } from '../../../state/failures/limits.ts';
+import { type Advice, advice, asLoss } from '../../../state/failures/pure/advice.ts';
+import type { StoredCluster } from '../../../state/store/records.ts';
+import { follow } from '../../runner/follow.ts';
+import type { ClusterContext } from '../host/context.ts';
+
+type Configured = Pick<StoredCluster, 'electionTimeoutMs' | 'settings' | 'lastApplied'>;
+
+const isLower = (now: number | undefined, before: number | undefined, standard: number) =>
+  (now ?? standard) < (before ?? standard);
+
+function keepsLess(now?: AutoCompaction, before?: AutoCompaction): boolean {
+  const amountOf = (rule: AutoCompaction) => (rule.mode === 'periodic' ? rule.retentionMs : rule.revisions);
+  return now !== undefined && (now.mode !== before?.mode || amountOf(now) < amountOf(before));
+}
+
+/** What clients or data lose with a setting that has changed. false: nothing. */
+const lossBy: Record<SettingName, (now: ClusterSettings, before: ClusterSettings) => string | false> = {
+  autoCompaction: (now, before) =>
+    keepsLess(now.autoCompaction, before.autoCompaction) && 'older history is deleted for good',
+  quotaBytes: (now, before) =>
+    isLower(now.quotaBytes, before.quotaBytes, Infinity) && 'puts are refused above that size',
+  watchProgressMs: (now, before) =>
+    isLower(before.watchProgressMs, now.watchProgressMs, DEFAULT_WATCH_PROGRESS_MS) &&
+    'idle watchers learn the revision later',
+  listenMetrics: (_, before) =>
+    before.listenMetrics !== undefined && 'health checks and scrapers may lose their address',
+  maxTxnOps: (now, before) => isLower(now.maxTxnOps, before.maxTxnOps, DEFAULT_TXN_OPS) && 'larger ones are refused',
+  maxRequestBytes: (now, before) =>
+    isLower(now.maxRequestBytes, before.maxRequestBytes, DEFAULT_REQUEST_BYTES) &&
+    'larger values can no longer be written',
+  maxConnections: (now, before) =>
+    isLower(now.maxConnections, before.maxConnections, DEFAULT_CONNECTIONS) && 'a node refuses further clients',
+  backupEveryMs: (now, before) =>
+    isLower(before.backupEveryMs, now.backupEveryMs, Infinity) && 'a loss of all disks costs more writes',
+  leaderSite: () => false,
+  tlsSans: ({ tlsSans = [] }, before) =>
+    (before.tlsSans ?? []).some((name) => !tlsSans.includes(name)) &&
+    'clients that use a dropped name can no longer connect',
+};
+
+export function settingLosses({ settings: now = {}, lastApplied }: Configured): Advice[] {
+  return settingNames.flatMap((name) => {
+    const [{ label, show }, before] = [settingTexts[name], lastApplied?.settings ?? now];
+    const loss = show(now) !== show(before) && lossBy[name](now, before);
+    return loss ? asLoss(`“${label}” goes from ${show(before)} to ${show(now)}: ${loss}.`) : [];
+  });
+}
+
+/** The settings that would stop clients which are served now. Nodes that do not run count with their last sample. */
+export function settingRefusals(
+  { members, quorumSize, cluster: { name } }: ClusterStatus,
+  cluster: Configured,
+): Advice[] {
+  const { settings = {}, electionTimeoutMs, lastApplied = cluster } = cluster;
+  const { quotaBytes = Infinity, maxConnections = DEFAULT_CONNECTIONS } = settings;
+  const samples = members.flatMap(({ observation }) => observation?.sample ?? []);
+  const held = Math.max(
+    0,
+    ...samples.map(({ store }) => (store && store.bytes <= (store.quotaBytes ?? Infinity) ? store.bytes : 0)),
+  );
+  const connections = Math.max(0, ...samples.map(({ clients }) => clients?.connections ?? 0));
+  const isTooFar = ({ peers }: NodeSample) =>
+    peers.length >= quorumSize - 1 &&
+    peers.filter(({ roundTripMs }) => (roundTripMs ?? 0) < electionTimeoutMs / 2).length < quorumSize - 1;
+  return [
+    held > quotaBytes &&
+      advice(
+        `Keys and history take ${formatBytes(held)}, so a quota of ${formatBytes(quotaBytes)} would stop every put. Set a higher quota, or delete keys and compact the history first.`,
+        { kind: 'raiseQuota', cluster: name },
+        { kind: 'readRunbook', runbook: 'quota-reached' },
+      ),
+    connections > maxConnections &&
+      isLower(maxConnections, lastApplied.settings?.maxConnections, DEFAULT_CONNECTIONS) &&
+      `A node has ${connections} connections, so a limit of ${maxConnections} would lock clients out. Set a higher limit, or close connections first.`,
+    electionTimeoutMs < lastApplied.electionTimeoutMs &&
+      samples.length > 0 &&
+      samples.every(isTooFar) &&
+      `No node gets two answers from a quorum within ${formatDuration(electionTimeoutMs)}, so none might stay leader. Set an election timeout of six round trips or more.`,
+  ].filter((refusal) => refusal !== false);
+}
+
+export async function observeSettings(
+  { nodes }: ClusterContext,
+  cluster: StoredCluster,
+  signal = new AbortController().signal,
+) {
+  const { clusterId, settings, lastApplied } = cluster;
+  if (lastApplied === undefined && settings?.quotaBytes === undefined) return [];
+  // An engine that has just started has heard no node yet.
+  await follow(nodes, { clusterId, timeoutMs: limitMs.reports, signal }, isServing);
+  return settingRefusals(nodes.status(clusterId), cluster);
+}
