@@ -130,8 +130,18 @@ export class Checks {
     const hasClients = this.#world.clients.acknowledged.at(-1)?.generationId === newest;
     if (before.has(newest) && !this.#withQuorum.has(newest) && hasClients && !isExcused)
       story.fail('no outage without consent', 'too few voters run for a quorum, and no preview said so');
-    const { isWhole, hasLostDisk, clients } = this.#world;
-    if (isExcused || clients.areIdle || !hasClients || !isWhole || hasLostDisk || !this.#withQuorum.has(newest))
+    const { isWhole, hasLostDisk, hasOutgrownQuota, clients } = this.#world;
+    if (!hasOutgrownQuota && this.#seen.running.some(({ parts }) => parts.memory.isShort))
+      story.fail('no outage without consent', 'a node has got a quota below its data');
+    if (
+      isExcused ||
+      hasOutgrownQuota ||
+      clients.areIdle ||
+      !hasClients ||
+      !isWhole ||
+      hasLostDisk ||
+      !this.#withQuorum.has(newest)
+    )
       this.#ableSinceMs = nowMs;
     if (nowMs > Math.max(this.#ableSinceMs, clients.acknowledged.at(-1)?.atMs ?? 0) + SERVED_WITHIN_MS)
       story.fail('no outage without consent', 'a quorum runs and all hosts are there, but no client can write');

@@ -7,6 +7,7 @@ import { ClientPort } from '../../../cluster-node/runtime/clients/client-port.ts
 import { FormerQuorum } from '../../../cluster-node/runtime/members/former-quorum.ts';
 import { checkSupersededNote } from '../../../cluster-node/storage/superseded.ts';
 import { fenceData } from '../../../electron/engine/changes/generations/fence.ts';
+import { settingRefusals } from '../../../electron/engine/changes/install/cluster/new-settings.ts';
 import { destroy } from '../../../electron/engine/changes/install/cluster/removal.ts';
 import type { ProvisioningParts } from '../../../electron/engine/changes/install/cluster/rollout.ts';
 import { isMajority } from '../../../electron/engine/changes/install/cluster/some-hosts.ts';
@@ -84,6 +85,7 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
     swap(findNode, (real) => async (parts, member, search) => ({ ...(await real(parts, member, search)), disks: [] })),
     swap(findRemains, (real) => (parts, cluster, look) => real(parts, cluster, { ...look, isStopped: true })),
   ],
+  settingsUnchecked: () => [swap(settingRefusals, () => () => [])],
   progressIgnored: () => [swapProperty(WorkWatch.prototype, 'hasProgressed', () => false)],
   leasesOutliveRestore: () => [swapProperty(ClientPort.prototype, 'takenBackTo', 0)],
 };

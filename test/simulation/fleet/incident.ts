@@ -34,10 +34,14 @@ export class Incident {
   readonly #log = new IncidentLog();
   readonly #trend = new ClusterTrend(null);
   /** The critical alerts at a receiver in the writer's network. */
-  readonly #pages: ('firing' | 'resolved')[] = [];
+  readonly #pages: { state: 'firing' | 'resolved'; isCutOff: boolean }[] = [];
   /** The nodes that reached the receiver a second ago. In its first second back, a node may repeat another's page. */
   #connected: readonly NodeProcess[] = [];
+  /** The critical alerts that are not resolved, by their labels. */
+  readonly #firing = new Set<string>();
   #redSeconds = 0;
+  /** The receiver is on another network, which hosts reach even while they are cut off from their peers. */
+  #isReachedByAll = false;
 
   constructor(world: World, fleet: LiveFleet) {
     this.#world = world;
@@ -48,6 +52,7 @@ export class Incident {
     const { random, scheduler, clients, story } = this.#world;
     if (this.#fleet.clusterViews()[0]?.health.level !== 'ok') return;
     await this.#pass(2);
+    this.#isReachedByAll = random.chance(0.5);
     const fromMs = scheduler.nowMs;
     // One node stays, or nobody could send an alert.
     const [, ...others] = random.shuffled(this.#voters());
@@ -57,9 +62,13 @@ export class Incident {
     await this.#pass(seconds + 3);
     const isOver = () => {
       const outages = this.#log.incidents.filter(isOutage);
-      return this.#pages.length === 2 * outages.length && outages.every((one) => one.endedAtUnixMs);
+      return (
+        this.#firing.size === 0 && this.#pages.length >= 2 * outages.length && outages.every((one) => one.endedAtUnixMs)
+      );
     };
     for (let left = RESOLVED_WITHIN_SECONDS; left > 0 && !isOver(); left--) await this.#pass(1);
+    if (this.#firing.size > 0)
+      story.fail('the verdict is what clients see', `never resolved: ${[...this.#firing].join()}`);
     const acks = clients.acknowledged.filter(({ key, atMs }) => key.startsWith(`${NEAR_WRITER}/`) && atMs > fromMs);
     const times = [fromMs, ...acks.map(({ atMs }) => atMs), scheduler.nowMs];
     const gapMs = Math.max(...times.map((atMs, at) => atMs - (times[at - 1] ?? atMs)));
@@ -67,7 +76,11 @@ export class Incident {
     const wasOut = Math.min(gapMs, seconds * 1000) > PAGES_AFTER_MS;
     if (gapMs > UNNOTICED_MS && !wasOut) return;
     story.count(wasOut ? 'incidents with an outage' : 'incidents without an outage');
-    const told = `pages [${this.#pages.join()}], ${this.#log.incidents.filter(isOutage).length} incidents, ${this.#redSeconds * 1000 > UNNOTICED_MS ? 'red' : 'not red'}`;
+    // Both sides of a cut may page, which the receiver merges. Without an outage, only the side that is cut off may.
+    const counted = this.#pages.filter(({ state, isCutOff }) => wasOut || (state === 'firing' && !isCutOff));
+    const states = (this.#isReachedByAll ? counted : this.#pages).map(({ state }) => state);
+    const pages = states.filter((state, at) => !this.#isReachedByAll || state !== states[at - 1]);
+    const told = `pages [${pages.join()}], ${this.#log.incidents.filter(isOutage).length} incidents, ${this.#redSeconds * 1000 > UNNOTICED_MS ? 'red' : 'not red'}`;
     if (told !== (wasOut ? 'pages [firing,resolved], 1 incidents, red' : 'pages [], 0 incidents, not red'))
       story.fail('the verdict is what clients see', `the writer waited for ${Math.round(gapMs)} ms: ${told}`);
   }
@@ -125,10 +138,14 @@ export class Incident {
       self: self.memberSlot,
       kept: known?.alerter.kept.text() ?? null,
       send: async (_, notices) => {
-        if (!isConnected(process) || !this.#connected.includes(process)) return undelivered('refused', 'no route');
+        const isCutOff = !isConnected(process) || !this.#connected.includes(process);
+        if (isCutOff && !this.#isReachedByAll) return undelivered('refused', 'no route');
         for (const { labels, isFiring, summary } of notices.map((notice) => itemOf(notice, SENDER))) {
           this.#world.story.tell(`${self.name} sends: ${isFiring ? labels['severity'] : 'resolved'} ${summary}`);
-          if (labels['severity'] === 'critical') this.#pages.push(isFiring ? 'firing' : 'resolved');
+          if (labels['severity'] !== 'critical') continue;
+          if (isCutOff) this.#world.story.count('pages from a node that is cut off');
+          this.#pages.push({ state: isFiring ? 'firing' : 'resolved', isCutOff });
+          this.#firing[isFiring ? 'add' : 'delete'](JSON.stringify(labels));
         }
         return null;
       },

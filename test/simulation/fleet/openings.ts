@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeView } from '../../../electron/contract/model.ts';
-import { type Backup, recover, restore } from './data-orders.ts';
+import { type Backup, recover, restore, undoRestore } from './data-orders.ts';
 import type { Mishaps, Operator } from './operator.ts';
 import type { Order } from './order.ts';
 import * as order from './orders.ts';
@@ -49,7 +49,7 @@ const writeDuringAbandon: Opening = {
       world.clients.wake();
     };
     const from = 'abandonReseed: Look for new writes';
-    await play(order.abandon, { events: [{ at: { from, step: 2 }, happen }], ...killAmong(world, from, 17) });
+    await play(order.abandon, { events: [{ at: { from, step: 2 }, happen }], ...killAmong(world, from, 18) });
     world.clients.wake();
   },
 };
@@ -154,6 +154,44 @@ const onlyMemoryIsLeft: Opening = {
   },
 };
 
+/** The quota is set too low and meets other changes. Later the store outgrows it, perhaps while a host is away. */
+const quotas: Opening = {
+  async play({ world, operator, nodes: [node], play }) {
+    if (node === undefined) return;
+    await operator.give(order.setQuota(8));
+    await operator.give(
+      world.random.pick([order.configure(200), order.moveNode(node, '/srv'), order.replaceNode(node, node.host)]),
+    );
+    await operator.give(order.setQuota(32));
+    world.growStore(48 << 20);
+    if (world.random.chance(0.7)) world.takeAway(node.host, AWAY_MS);
+    await sleep(NOTICED_MS);
+    await play(order.setQuota(64), world.random.pick([{}, KILLS]));
+  },
+};
+
+const destructionMeetsApply: Opening = {
+  async play({ world, operator, play }) {
+    await operator.give(order.destroy, killAmong(world, 'destroy: Take the nodes off their hosts', 1));
+    await play(order.apply, {});
+  },
+};
+
+const undoAfterRestore: Opening = {
+  async play({ world, operator, backup, play }) {
+    await operator.give(restore(backup));
+    await sleep(NOTICED_MS);
+    await play(undoRestore(null), killAmong(world, 'restore: Wait for a quorum', 4));
+  },
+};
+
+const newCaWithoutMajority: Opening = {
+  async play({ world, play }) {
+    world.loseMajority(0);
+    await play(order.rotate({ authority: true }), {});
+  },
+};
+
 export const OPENINGS: readonly Opening[] = [
   disksLostMidway,
   // It has the most steps of its own.
@@ -167,4 +205,8 @@ export const OPENINGS: readonly Opening[] = [
   onlyMemoryIsLeft,
   newClusterLosesHost,
   { play: ({ play }) => play(useCompanyCa, KILLS) },
+  quotas,
+  destructionMeetsApply,
+  undoAfterRestore,
+  newCaWithoutMajority,
 ];

@@ -6,6 +6,7 @@ import type { Remedy } from '../../../electron/contract/remedies.ts';
 import type { Checks } from './checks.ts';
 import { type Calls, ConsoleKilled, SimulatedConsole, type Watcher } from './console.ts';
 import { type Order, type Seat } from './order.ts';
+import { abandon } from './orders.ts';
 import { CLUSTER, type World } from './world.ts';
 
 const COMMAND_WITHIN_MS = 30 * 60_000;
@@ -132,6 +133,16 @@ export class Operator {
     const preview = await console.use(() => order.preview(seat));
     const held = judge?.(preview) ?? [];
     const shownAtMs = scheduler.nowMs;
+    if (
+      order === abandon &&
+      preview.refusals?.length &&
+      this.#giving === 1 &&
+      seat.found?.remedies?.some(({ kind }) => kind === 'abandonChange')
+    )
+      story.fail(
+        'the remedies lead to a serving cluster',
+        `the status advises to abandon, but: ${preview.refusals.join(' ')}`,
+      );
     if (preview.refusals?.length)
       return { state: 'refused', text: preview.refusals.join(' '), remedies: preview.remedies };
     if (preview.outage && mishaps.declinesOutage) return { state: 'declined', text: 'the outage' };

@@ -50,8 +50,8 @@ export const apply: Order = {
   title: 'apply',
   keepsWriting: true,
   preview: atCluster(async ({ calls, cluster, clusterId }) => {
-    const { refusals, remedies, hash: plan } = await calls.clusters.plan({ clusterId });
-    const consent = consentToRestarts(cluster);
+    const { refusals, remedies, hash: plan, stopsWrites } = await calls.clusters.plan({ clusterId });
+    const consent = consentToRestarts(cluster, { stopsWrites });
     return {
       refusals,
       remedies,
@@ -76,6 +76,18 @@ export function configure(maxTxnOps: number): Order {
         return calls.clusters.apply({ name: CLUSTER, plan: null, why, consent });
       };
       return { outage: consent?.outage, run };
+    }),
+  };
+}
+
+/** If the apply is refused, the quota waits for the next one. */
+export function setQuota(mebibytes: number): Order {
+  return {
+    title: `set the quota to ${mebibytes} MiB and apply`,
+    preview: atCluster(async (seat) => {
+      const settings = { quotaBytes: mebibytes << 20 };
+      await seat.calls.clusters.configure({ clusterId: seat.clusterId, ...TIMEOUTS, settings });
+      return apply.preview(seat);
     }),
   };
 }

@@ -25,6 +25,7 @@ export function orderFor(remedy: Remedy, { cluster, hosts, backup }: Situation):
   const { command } = remedy;
   const orders: Partial<Record<Remedy['kind'], Order | undefined | false>> = {
     applyPlan: order.apply,
+    raiseQuota: order.setQuota(1024),
     showPlan: order.apply,
     abandonChange: order.abandon,
     destroyCluster: order.destroy,

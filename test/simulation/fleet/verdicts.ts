@@ -12,10 +12,13 @@ const WRONG_FOR_MS = 8000;
 export function watchVerdicts(world: World, operator: Operator): void {
   const { scheduler, clients, story } = world;
   let wrong: { readonly level: string; readonly sinceMs: number } | null = null;
-  const isWrong = ({ health: { level }, generationNumber, nodes }: ClusterView) => {
+  const isWrong = ({ health: { level }, generationNumber, nodes, lifecycle }: ClusterView) => {
     const last = clients.acknowledged.findLast(({ key }) => key.startsWith(`${NEAR_WRITER}/`));
     const isServed = last !== undefined && scheduler.nowMs - last.atMs < LOOK_MS;
-    if (!isServed) return level === 'ok';
+    // Only a host that is away or has no agent leaves the console in doubt.
+    const isInstalled = lifecycle === 'provisioned' || world.nodes.running().length > 0;
+    const canKnow = world.isWhole && !world.hasLostDisk && isInstalled;
+    if (!isServed) return level !== 'bad' && (level !== 'unknown' || canKnow);
     // Former members that still serve are not the cluster, even if another console has given them the same generation number.
     const isOwn = ({ node }: NodeProcess) =>
       node.generationId === last.generationId && nodes.some(({ nodeId }) => nodeId === node.self.nodeId);
@@ -31,7 +34,7 @@ export function watchVerdicts(world: World, operator: Operator): void {
     if (scheduler.nowMs - wrong.sinceMs >= WRONG_FOR_MS)
       story.fail(
         'the verdict is what clients see',
-        `the writer ${level === 'ok' ? 'fails' : 'is served'}, and ${operator.name} reads: ${headline} ${detail}`,
+        `the writer ${level !== 'bad' ? 'fails' : 'is served'}, and ${operator.name} reads ${level}: ${headline} ${detail}`,
       );
   };
   look();

@@ -51,6 +51,7 @@ export class World {
   readonly #configurations = new Map<string, Configuration>();
   /** The chance that a script or its answer is late, or the answer lost. */
   flakiness = 0;
+  #hasGrown = false;
   /** When a host last went away or lost its disk. */
   hostFailedAtMs = Number.NEGATIVE_INFINITY;
   /** How long a lost majority stays away at least. The longer time outlasts a command. */
@@ -144,6 +145,17 @@ export class World {
     this.#happen(`the running node of ${machine.name} loses its log`, 'loses a log');
     this.doomed.add(process);
     node.files.remove(`${node.dataDir}/${LOG_FILE}`);
+  }
+
+  growStore(bytes: number): void {
+    this.#happen(`the store grows to ${bytes >> 20} MiB`, 'gets a larger store');
+    this.nodes.world.network.ballastBytes = bytes;
+    this.#hasGrown = true;
+  }
+
+  /** A node refuses puts, and it was the clients that filled it. */
+  get hasOutgrownQuota(): boolean {
+    return this.#hasGrown && this.nodes.running().some(({ parts }) => parts.memory.isShort);
   }
 
   takeAway(name: string, forMs: number): void {

@@ -17,6 +17,8 @@ export function reaches(from: Location, to: Machine): boolean {
 }
 
 export class Network<Process extends Listener> {
+  /** Stands for keys that every store has besides those of the simulated clients. */
+  ballastBytes = 16 << 20;
   /** How many times longer than usual everything takes on hosts, between them, and on the way to a console. */
   slowness = { hosts: 1, links: 1, line: 1 };
   readonly machines = new Set<Machine>();

@@ -147,7 +147,13 @@ export class NodeProcess implements Peer {
       watchers: 0,
       isConnected: (member) => links.isConnected(member),
       faults: [],
-      serving: { probes: [], servedMsAgo: null, refusal: null, refusesPuts: false, stalledMs: this.#stall.stalledMs },
+      serving: {
+        probes: [],
+        servedMsAgo: null,
+        refusal: null,
+        refusesPuts: this.parts.memory.isShort,
+        stalledMs: this.#stall.stalledMs,
+      },
       leaderSite: placement.report(),
       maintenance: turns.turn,
       quotaBytes: null,
@@ -156,6 +162,7 @@ export class NodeProcess implements Peer {
     return {
       ...glance,
       clients: undefined,
+      store: { bytes: this.#held.totalBytes, quotaBytes: this.parts.memory.quotaBytes },
       certificates: this.#given.reloadsCertificates ? glance.certificates : undefined,
     };
   }
@@ -201,11 +208,17 @@ export class NodeProcess implements Peer {
       this.#lookAtMs = nowMs + LOOK_EVERY_MS;
       if (this.#given.reloadsCertificates) this.#followCertificates();
       this.#followDuties();
+      this.parts.memory.look(this.#held, nowMs);
       this.#record();
       this.#stall.look(loop.status(), LOOK_EVERY_MS);
     }
     this.#given.scheduler.after(this.node.config.heartbeatMs / TICKS_PER_HEARTBEAT, this.#tick);
   };
+
+  get #held() {
+    const { held } = this.parts.state.machine;
+    return { ...held, totalBytes: held.totalBytes + this.#given.network.ballastBytes };
+  }
 
   #followCertificates(): void {
     const { alarms } = this.parts;

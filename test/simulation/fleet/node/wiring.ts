@@ -26,6 +26,7 @@ import { MemberChanges } from '../../../../cluster-node/runtime/members/member-c
 import { Membership } from '../../../../cluster-node/runtime/members/membership.ts';
 import { Reconfiguring } from '../../../../cluster-node/runtime/members/reconfiguring.ts';
 import { StateKeeper } from '../../../../cluster-node/runtime/state/state-keeper.ts';
+import { MemoryWatch } from '../../../../cluster-node/runtime/telemetry/memory-watch.ts';
 import { NodeMeters } from '../../../../cluster-node/runtime/telemetry/sample.ts';
 import type { Scheduler } from '../../../../cluster-node/simulator/scheduler.ts';
 import type { Tls } from './certificates.ts';
@@ -37,6 +38,7 @@ import type { Network } from './network.ts';
 import { parseSnapshot, type Snapshot, snapshotFile } from './snapshot-bytes.ts';
 
 export const HANDOVER_ON_STOP_MS = 1000;
+const MEMORY = { heapBytes: 2 ** 32, machineBytes: 2 ** 33, takenBytes: 0 };
 const logger = pino({ enabled: false });
 const nothing = () => undefined;
 
@@ -60,6 +62,7 @@ export class Wiring {
   readonly membership: Membership;
   readonly eventLog: EventLog;
   readonly alarms: Alarms;
+  readonly memory: MemoryWatch;
   readonly log: LogFile;
   readonly links: Links;
   readonly pending: PendingCalls;
@@ -89,6 +92,9 @@ export class Wiring {
     const eventLog = new EventLog({ logger, meters, nameOf });
     const alarms = new Alarms(eventLog);
     [this.membership, this.eventLog, this.alarms] = [membership, eventLog, alarms];
+    const onChange = (isShort: boolean, text: string) =>
+      alarms[isShort ? 'raise' : 'clear']({ kind: 'memoryShort', text });
+    this.memory = new MemoryWatch({ quotaBytes: config.quotaBytes, onChange }, () => MEMORY);
     this.log = new LogFile({
       ...parts,
       ...node,
@@ -153,7 +159,7 @@ export class Wiring {
       check: { isOdd: () => false },
       gate: { isShut: false, admission: () => null },
       logDisk: new LogDisk({ dataDir: node.dataDir, storage, alarms, logger }),
-      memory: { isShort: false, quotaBytes: null },
+      memory: this.memory,
       largeWrites: { wereMade: false },
       memberChanges: new MemberChanges({ ...following, reconfiguring, links, stepDown }),
       metricSources: () => {

@@ -6,8 +6,8 @@ const options = { timeout: 900_000 };
 const seeds = await startFleetSeeds(1);
 afterAll(() => seeds.close());
 
-/** Every fifth seed takes the next opening, and there are thirteen. */
-const SAME_OPENING_EVERY = 65;
+/** Every fifth seed takes the next opening, and there are seventeen. */
+const SAME_OPENING_EVERY = 85;
 
 test.for([
   [5, 'abandonReseed: Check the hosts'],
@@ -29,9 +29,4 @@ test.for([
     begun = outcome?.seen[`begun ${step}`] ?? 0;
   }
   expect(begun).toBeGreaterThan(0);
-});
-
-test('a guard that is switched off is noticed', options, async () => {
-  const outcomes = await seeds.run({ seed: 1, count: 200, control: 'outageCalledUnknown' });
-  expect(outcomes.at(-1)?.violation?.invariant).toBe('the verdict is what clients see');
 });
