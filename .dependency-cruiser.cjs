@@ -169,7 +169,7 @@ module.exports = {
     forbid(
       'pure-imports-pure',
       { path: pure, pathNot: tests },
-      { path: ['^electron/engine/', 'node_modules/(?!zod/)'], pathNot: pure, dependencyTypesNot: ['type-only'] },
+      { path: ['^electron/engine/', 'node_modules/(?!zod/|diff/)'], pathNot: pure, dependencyTypesNot: ['type-only'] },
       'Pure code computes from what it is given.',
     ),
     forbid(

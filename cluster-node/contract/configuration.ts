@@ -101,6 +101,10 @@ export function majorityOf(count: number): number {
   return Math.floor(count / 2) + 1;
 }
 
+export function isMajority(some: number, all: number): boolean {
+  return some >= majorityOf(all);
+}
+
 /** How many voters make a quorum of each phase: as configured, or majorities. */
 export function quorumSizesOf(configuration: Configuration): NonNullable<QuorumSizes> {
   const majority = majorityOf(votersOf(configuration).length);

@@ -1,4 +1,5 @@
 /** Finds the leader, the voters that work with it, and whether they are a quorum. Lists hold member slots. */
+import { majorityOf } from '../contract/configuration.ts';
 import { type Evidence, mayWorkWhile, type NodeEvidence } from './evidence.ts';
 
 export interface BelievedLeader {
@@ -25,7 +26,7 @@ type Known = Pick<Evidence, 'voters' | 'nodes' | 'consolePaths'>;
 type Reign = Pick<Quorum, 'leader' | 'working' | 'vouchedFor'>;
 
 export function quorumOf(known: Known): Quorum {
-  const size = Math.floor(known.voters.length / 2) + 1;
+  const size = majorityOf(known.voters.length);
   const voting = known.nodes.filter(({ memberSlot }) => known.voters.includes(memberSlot));
   const reigns = claimedLeaders(known.nodes).map((leader) => reignOf(leader, voting));
   // After a change of leader, some reports are older than the change. So the previous leader counts until a quorum

@@ -1,4 +1,5 @@
 /** Finds the nodes that a fault is aimed at, by role, label or name, for the console, the command line and drills. */
+import { majorityOf } from '../../cluster-node/contract/configuration.ts';
 import { groupedBy, labelKeysOf, labelOf } from './labels.ts';
 import type { ClusterView, NodeView } from './model.ts';
 
@@ -61,7 +62,7 @@ function withRole<N extends Target>(role: string, among: Candidates<N>, taken: R
   const free = running.filter((node) => !taken.has(node));
   const followers = free.filter((node) => node !== leader && node.standing === 'voter');
   const voters = among.nodes.filter(({ standing }) => standing === 'voter').length;
-  const quorum = Math.floor(voters / 2) + 1;
+  const quorum = majorityOf(voters);
   const fill = (count: number, choices: readonly N[], chosen: N[] = []) => {
     if (chosen.length + choices.length < count)
       return count === 1 ? 'no such node is running' : `too few nodes are running for a ${role} of ${count}`;

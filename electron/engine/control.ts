@@ -2,6 +2,7 @@
  * The part of the engine that watches and changes clusters. It reaches hosts only through what it is given, so the same
  * wiring runs over SSH in `engine.ts` and on the simulated fleet in `test/simulation/fleet`.
  */
+import pLimit from 'p-limit';
 import { actionHandlers } from './changes/actions/action-calls.ts';
 import type { ActionContext } from './changes/actions/actions.ts';
 import { holdLeaders } from './changes/actions/leader-holds.ts';
@@ -39,7 +40,6 @@ import { storeStops } from './changes/runner/stopped-nodes.ts';
 import { fleetHandlers } from './fleet-calls.ts';
 import { ClientWays } from './hosts/registry/client-ways.ts';
 import { hostHandlers } from './hosts/registry/host-calls.ts';
-import { ConcurrencyLimit } from './hosts/ssh/basics/concurrency-limit.ts';
 import { LiveFleet } from './live-fleet.ts';
 import { CommandFaults } from './monitoring/faults/command-faults.ts';
 import { FaultLedger } from './monitoring/faults/ledger.ts';
@@ -129,7 +129,7 @@ export function composeControl(outside: Outside) {
   };
   const changing: HostChangeParts = {
     ...shared,
-    hostChanges: new ConcurrencyLimit(1),
+    hostChanges: pLimit(1),
     closedPathsTo: (...to) => closedPathsTo(shared, ...to),
   };
   const forgetting = { ...shared, forgetCluster: (clusterId: string) => forgetCluster(shared, clusterId) };

@@ -3,12 +3,12 @@
  * The list only grows, so it needs no order and no quorum. It is not in the log, where a restore would take it back.
  */
 import { readFileSync } from 'node:fs';
-import { rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Logger } from 'pino';
 import * as z from 'zod';
 import type { MemberCallFrame } from '../../contract/member-call.ts';
 import { type Revoked, revokedSchema } from '../../contract/trust.ts';
+import { writeFileDurably } from '../../storage/files.ts';
 import { REVOKED_FILE } from '../../storage/notes.ts';
 
 /** Frames may be lost while a connection stays up. */
@@ -57,8 +57,7 @@ export class Revocations {
     logger.info({ revoked: certificates.revoked.length }, 'learned of revoked certificates from a peer');
     const text = JSON.stringify({ revoked: certificates.revoked });
     this.#writing = this.#writing
-      .then(() => writeFile(`${this.#path}.tmp`, text, { mode: 0o600, flush: true }))
-      .then(() => rename(`${this.#path}.tmp`, this.#path))
+      .then(() => writeFileDurably(this.#path, Buffer.from(text)))
       .catch((error: unknown) => logger.warn({ err: error }, 'revoked certificates not noted'));
     return this.#writing;
   }

@@ -2,6 +2,7 @@
  * The guards that keep commands from losing writes or stopping a cluster, each switched off. The simulator must find the
  * harm of each by itself. Where several guards cover one another, a control switches all of them off.
  */
+import { isMajority } from '../../../cluster-node/contract/configuration.ts';
 import { quorumOf } from '../../../cluster-node/judgement/quorum.ts';
 import { ClientPort } from '../../../cluster-node/runtime/clients/client-port.ts';
 import { FormerQuorum } from '../../../cluster-node/runtime/members/former-quorum.ts';
@@ -10,7 +11,6 @@ import { fenceData } from '../../../electron/engine/changes/generations/fence.ts
 import { settingRefusals } from '../../../electron/engine/changes/install/cluster/new-settings.ts';
 import { destroy } from '../../../electron/engine/changes/install/cluster/removal.ts';
 import type { ProvisioningParts } from '../../../electron/engine/changes/install/cluster/rollout.ts';
-import { isMajority } from '../../../electron/engine/changes/install/cluster/some-hosts.ts';
 import { emptiedMembers } from '../../../electron/engine/changes/install/plan/emptied-hosts.ts';
 import { accountOf } from '../../../electron/engine/changes/recover/account.ts';
 import { findNode } from '../../../electron/engine/changes/recover/find-disks.ts';
@@ -69,7 +69,7 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
   ],
   emptiedHostsSeededAgain: () => [swap<typeof emptiedMembers>(emptiedMembers, () => () => [])],
   undoChoosesAnew: () => [swap(orderedGeneration, () => () => null)],
-  authorityWithoutMajority: () => [swap(isMajority, () => () => true)],
+  authorityWithoutMajority: () => [swap(isMajority, () => (some) => some > 0)],
   applyFinishesDestruction: () => [
     swap<typeof beginChange>(beginChange, (real) => (parts, change, request) => {
       const half = parts.store.listClusters().find(({ lifecycle }) => lifecycle === 'destroying');

@@ -3,7 +3,7 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { DutiesFile } from '../../../../cluster-node/contract/duties.ts';
 import type { ClusterKeys } from '../../state/certificates/cluster-keys.ts';
-import { writeDurably } from '../../state/certificates/key-files.ts';
+import { writeDurably } from '../../state/computer/private-files.ts';
 import type { FoundNode } from './found-on-host.ts';
 
 /** Keeps the nodes' certificates and keys, so that the next plan has nothing to replace. */

@@ -1,5 +1,6 @@
 /** Selects the valid record of a cluster from what the hosts have, and finds differences from it. Pure. */
 import * as z from 'zod';
+import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
 import { namedIn } from '../../../../cluster-node/contract/node-config.ts';
 import { nameSchema } from '../../../contract/model.ts';
 import { settingTexts } from '../../../contract/settings.ts';
@@ -110,7 +111,8 @@ export function trustedAuthorities(found: readonly FoundOnHost[], clusterId: str
   // A node that does not trust the signer was left out of the replacement, and says nothing about the present.
   const current = lists.some((list) => list.includes(signer)) ? lists.filter((list) => list.includes(signer)) : lists;
   const longestFirst = current.filter((list) => list.length > 0).toSorted((a, b) => b.length - a.length);
-  const isOfMost = (one: string) => longestFirst.filter((list) => list.includes(one)).length > longestFirst.length / 2;
+  const isOfMost = (one: string) =>
+    isMajority(longestFirst.filter((list) => list.includes(one)).length, longestFirst.length);
   return [...new Set([...longestFirst.flat().filter(isOfMost), signer])];
 }
 

@@ -1,5 +1,6 @@
 /** Ends a replacement of certificates: connects as a client, then says what was done and what is left to do. */
 import { readFile } from 'node:fs/promises';
+import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../contract/certificates.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
@@ -26,7 +27,6 @@ import { allHosts } from '../install/cluster/all-hosts.ts';
 import { type NodeOnHost, reachedOf, sayLeftOut } from '../install/cluster/node-files.ts';
 import { sayIssuer } from '../install/cluster/planned-cas.ts';
 import { type ClusterStep, type ClusterWork, WHOLE } from '../install/cluster/rollout.ts';
-import { isMajority } from '../install/cluster/some-hosts.ts';
 import { stepName } from '../install/host/host-apply.ts';
 import { memberOf } from '../runner/follow.ts';
 import { followWork } from '../runner/work-watch.ts';

@@ -2,6 +2,7 @@
  * One round of a replacement of certificates. `next-round.ts` decides which, and `key-rotation.ts` describes its phases.
  * If one fails, the next run continues it, because nodes in successive phases work together.
  */
+import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { RotateOrder } from '../../../contract/certificates.ts';
 import { wayWithout } from '../../hosts/registry/host-in-use.ts';
@@ -15,7 +16,6 @@ import type { StoredCluster } from '../../state/store/records.ts';
 import { type CertificateHosts, installCertificates } from '../install/cluster/certificate-hosts.ts';
 import { explained, type NodeOnHost, type Recipients, reachedOf } from '../install/cluster/node-files.ts';
 import type { ClusterStep, ClusterWork, ProvisioningParts } from '../install/cluster/rollout.ts';
-import { isMajority } from '../install/cluster/some-hosts.ts';
 import type { Change } from '../runner/change.ts';
 import { midway } from '../runner/outcomes.ts';
 

@@ -2,6 +2,7 @@
  * Replaces a cluster's certificates, in whatever state it is. This change checks the order and completes the keys on this
  * computer. Then it runs one or two rounds (`rotation-round.ts`), each planned from the keys as they are by then.
  */
+import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { RotateOrder } from '../../../contract/certificates.ts';
 import { noAuthorityKey } from '../../state/certificates/cluster-keys.ts';
@@ -15,7 +16,6 @@ import { findOnHost } from '../adoption/found-on-host.ts';
 import { certificateHosts, checkClocks } from '../install/cluster/certificate-hosts.ts';
 import { type NodeFacts, observeNodes, type Recipients, reachedOf } from '../install/cluster/node-files.ts';
 import type { ClusterStep, ProvisioningParts } from '../install/cluster/rollout.ts';
-import { isMajority } from '../install/cluster/some-hosts.ts';
 import { runsOf } from '../runner/admission.ts';
 import type { Change } from '../runner/change.ts';
 import { unfinishedChange } from '../runner/conflicts.ts';

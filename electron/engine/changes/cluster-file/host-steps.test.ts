@@ -1,6 +1,6 @@
 /** A file's change of a host, through the real host change, up to where the cluster would follow. */
+import pLimit from 'p-limit';
 import { expect, it, vi } from 'vitest';
-import { ConcurrencyLimit } from '../../hosts/ssh/basics/concurrency-limit.ts';
 import { storedHostSchema } from '../../state/store/records.ts';
 import { ScriptedCluster } from '../actions/cluster-under-test.ts';
 import { nodes as members } from '../install/cluster/nodes-under-test.ts';
@@ -43,7 +43,7 @@ async function move(generation: number) {
     nodes,
     resources: {},
     calls: { hosts: { previewChange: () => ({ consents: [{ ...presentFacts(nodes.status()), generation }] }) } },
-    hostChanges: new ConcurrencyLimit(1),
+    hostChanges: pLimit(1),
     privileges: { forget() {} },
     keysOf: () => ({ authorityHere: () => ({ pair: {} }), issuer: () => null }),
     hosts: {

@@ -82,8 +82,8 @@ function resume(parts: ProvisioningParts, clusterId: string): Promise<Operation>
 /** Throws FailureError `badBackup`, `refused`, `busy`. */
 export async function beginRestoreAsNew(parts: ProvisioningParts, request: RestoreRequest) {
   const manifest = await readBackup(request.path);
-  const release = await parts.seeds.newClusters.enter();
-  const operation = await beginChange(parts, restoreAsNew, { order: { ...request, manifest } }).finally(release);
+  const order = { ...request, manifest };
+  const operation = await parts.seeds.newClusters(() => beginChange(parts, restoreAsNew, { order }));
   return { operation, clusterId: started(operation).clusterId, manifest };
 }
 

@@ -1,7 +1,7 @@
 /** A restore as a new cluster: which cluster it continues, and whose snapshot it stores. */
+import pLimit from 'p-limit';
 import { expect, it, vi } from 'vitest';
 import type { BackupContent, RestoreRequest } from '../../../contract/backup.ts';
-import { ConcurrencyLimit } from '../../hosts/ssh/basics/concurrency-limit.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { ScriptedCluster } from '../actions/cluster-under-test.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
@@ -32,7 +32,7 @@ function setUp(stored: SeedFile | null = null) {
     of: () => stored,
     take: vi.fn(async () => ({ seed })),
     put: vi.fn(),
-    newClusters: new ConcurrencyLimit(1),
+    newClusters: pLimit(1),
   };
   const parts = {
     ...context,

@@ -2,6 +2,7 @@
  * Abandons a restore or recovery that did not finish. Once its generation has begun, only the disks of all its nodes
  * can show that it has acknowledged nothing, and they show it for good only after these nodes can no longer start.
  */
+import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import { isUnproven, unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { FailureError, failureOf, isAbort } from '../../state/failures/failure.ts';
@@ -121,7 +122,7 @@ function cannotTell(order: ReseedOrder, { cluster, members, away }: AbandonFacts
     message: `It is unknown whether the new data of ${cluster.name} has taken writes: ${listed(away)} cannot be reached. Nothing was changed.`,
     ...asNextStep(
       advice(`Bring ${listed(away)} back, then abandon it again.`, { kind: 'checkHosts', hosts: [...away] }),
-      insteadOfAbandoning(order, cluster, away.length < members.length / 2),
+      insteadOfAbandoning(order, cluster, isMajority(members.length - away.length, members.length)),
     ),
   });
 }

@@ -1,4 +1,5 @@
 /** Judges a change of a host: what refuses it, which clusters follow, and what the operator must know. Pure. */
+import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
 import { clientAddressOf } from '../../../../cluster-node/contract/node-addresses.ts';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { HostChangePreview } from '../../../contract/host-change.ts';
@@ -12,7 +13,6 @@ import { noAuthorityKey } from '../../state/certificates/cluster-keys.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { type Advice, advice, failureAsAdvice, joined, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../state/store/records.ts';
-import { isMajority } from '../install/cluster/some-hosts.ts';
 import { consentOf, needsEveryVoter } from '../runner/consent.ts';
 import { type Move, titleOf } from './host-move.ts';
 

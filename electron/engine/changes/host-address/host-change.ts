@@ -3,11 +3,11 @@
  * node there follows, by a change of its own. `host-change-plan.ts` judges the facts that are read here.
  */
 import { isDeepStrictEqual } from 'node:util';
+import type { LimitFunction } from 'p-limit';
 import type { HostChange, HostChangePreview } from '../../../contract/host-change.ts';
 import { hasOwnNetwork, nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { GatheredFacts } from '../../hosts/registry/facts.ts';
-import type { ConcurrencyLimit } from '../../hosts/ssh/basics/concurrency-limit.ts';
 import { unfinishedGeneration } from '../../monitoring/status/unfinished-order.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
@@ -40,7 +40,7 @@ import { linesOfMove, type Move, moveOf, portsInTheWay, titleOf } from './host-m
 
 export interface HostChangeParts extends ProvisioningParts {
   /** One at a time: a change of a host must see the operations that the previous one has started. */
-  readonly hostChanges: ConcurrencyLimit;
+  readonly hostChanges: LimitFunction;
   /** Why the hosts of its peers would not reach its nodes at the wanted address. */
   readonly closedPathsTo: (wanted: StoredHost, gathered: GatheredFacts) => Promise<string[]>;
 }
@@ -150,22 +150,15 @@ export async function previewHostChange(parts: Reader, change: HostChange): Prom
 }
 
 /** Returns once the host is stored. Throws FailureError `refused` with all reasons, `consentOutdated` and `busy`. */
-export async function beginHostChange(
-  parts: HostChangeParts,
-  change: HostChange,
-  whole?: Order['whole'],
-): Promise<Followed> {
+export function beginHostChange(parts: HostChangeParts, change: HostChange, whole?: Order['whole']): Promise<Followed> {
   const [followed, onFollowed] = handedOn<Followed>();
-  const release = await parts.hostChanges.enter();
-  try {
+  return parts.hostChanges(async () => {
     const order = { change, whole, onFollowed, why: whole?.asPart.why ?? null };
     const { operationId } = await beginChange(parts, hostChange, { order, why: order.why });
     const { failure } = await parts.operations.settled(operationId);
     if (failure !== null) throw new FailureError(failure);
     return followed();
-  } finally {
-    release();
-  }
+  });
 }
 
 async function observe(parts: Reader, { change, whole }: Order): Promise<Facts> {

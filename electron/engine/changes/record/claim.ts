@@ -2,6 +2,7 @@
  * An operation's exclusive access to a cluster. It holds the lock on the hosts from before the first change until
  * after the last one. The record on the hosts says that the operation is running, and later how it ended.
  */
+import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
 import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import type { CommandLog } from '../../state/audit/command-log.ts';
 import { consoleIdOf, holderOf, loginHere } from '../../state/audit/this-console.ts';
@@ -99,7 +100,8 @@ export class Claim implements Lock {
       const lasting = new Set(hosts.filter(({ member }) => !member.isLeaving).map(({ host }) => host.name));
       const held = [...lasting].filter((name) => said.some(({ host }) => host === name)).length;
       if (typeof needs !== 'string' && unreached.length > 0) throw notLocked(unreached);
-      if (needs === 'majority' && held <= lasting.size / 2) throw this.#noMajority(lasting.size, held, unreached);
+      if (needs === 'majority' && !isMajority(held, lasting.size))
+        throw this.#noMajority(lasting.size, held, unreached);
       if (needs === 'some' && held === 0) throw this.#noMajority(lasting.size, held, unreached);
       await this.#write('inProgress', null);
       this.#state = 'recorded';
@@ -171,7 +173,7 @@ export class Claim implements Lock {
     if (pair === null)
       return { state: 'skipped', detail: 'not written: this console does not have the key that signs it' } as const;
     const written = await this.#write('succeeded', outcome);
-    const isEnough = written > (this.#request.needs === 'some' ? 0 : members / 2);
+    const isEnough = this.#request.needs === 'some' ? written > 0 : isMajority(written, members);
     if (isEnough) return { state: 'succeeded', detail: `on ${written} of ${members} hosts` } as const;
     throw new FailureError({
       kind: 'notRecorded',

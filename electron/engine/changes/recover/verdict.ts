@@ -1,5 +1,6 @@
 /** Judges whether a recovery may run, which nodes go on, and what it cannot prevent. Pure. */
 
+import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
 import { parseGenerationId } from '../../../../cluster-node/contract/generation.ts';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import { wayToRenew } from '../../../contract/certificates.ts';
@@ -9,7 +10,6 @@ import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { type Advice, advice, joined } from '../../state/failures/pure/advice.ts';
 import { generationOf, sharesPort } from '../../state/store/records.ts';
 import { settingLosses } from '../install/cluster/new-settings.ts';
-import { isMajority } from '../install/cluster/some-hosts.ts';
 import { differ, sayUnused } from '../install/plan/one-side.ts';
 import type { RecoveryFacts } from './facts.ts';
 import type { FoundNode } from './find-disks.ts';

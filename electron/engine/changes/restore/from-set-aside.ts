@@ -1,4 +1,5 @@
 /** The data of an earlier generation as the source of a restore. It is read from the hosts like that of a recovery. */
+import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
 import { parseGenerationId } from '../../../../cluster-node/contract/generation.ts';
 import { formatDuration, listed, roughly } from '../../../../cluster-node/contract/wording.ts';
 import type { SetAside } from '../../../contract/restore.ts';
@@ -106,7 +107,7 @@ type Generation = SetAside['generations'][number];
 /** A write was acknowledged by a majority, so half of the disks have it. */
 function doubtsAbout({ generation, copies }: Generation, { beginnings }: StoredCluster): string[] {
   const members = beginnings?.find((one) => one.generation === generation + 1)?.membersBefore ?? 0;
-  if (copies.length >= members / 2) return [];
+  if (!isMajority(members - copies.length, members)) return [];
   return [`Only ${copies.length} of its ${members} nodes can be read, so its last writes may be missing.`];
 }
 

@@ -1,9 +1,9 @@
 /** What speaks against a restore in place. Pure. */
+import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
 import { formatBytes, listed } from '../../../../cluster-node/contract/wording.ts';
 import { wayToRenew } from '../../../contract/certificates.ts';
 import { type Advice, advice, asLoss } from '../../state/failures/pure/advice.ts';
 import { settingLosses } from '../install/cluster/new-settings.ts';
-import { isMajority } from '../install/cluster/some-hosts.ts';
 import type { RestoreFacts } from './facts.ts';
 
 export function refusalsOf({ cluster, members, away, isExpired, certificates, behind }: RestoreFacts): Advice[] {

@@ -1,14 +1,13 @@
 /** The one wait for a started node to catch up with the others. It lasts as long as the node makes progress. */
 import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
-import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, hostOf } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { limitMs } from '../../state/failures/limits.ts';
 import { asNextStep, seeLog } from '../../state/failures/pure/advice.ts';
 import type { StepReport } from '../../state/operations/operations.ts';
 import { headNow, isLevel, memberOf } from './follow.ts';
-import { hostOf } from './stop-obstacles.ts';
 import { followWork, sayWork } from './work-watch.ts';
 
 /** The others go on meanwhile. After a longer round than this, the node must reach their new slot too. */

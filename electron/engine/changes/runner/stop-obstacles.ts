@@ -1,7 +1,7 @@
 /** What the engine's own observations say against a planned stop of a node. Pure. */
 import type { Consent } from '../../../contract/consent.ts';
 import { wayWithout } from '../../hosts/registry/host-in-use.ts';
-import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, hostOf, isServing } from '../../monitoring/status/cluster-status.ts';
 import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
@@ -121,8 +121,4 @@ function waysWithout(status: ClusterStatus, out: readonly MemberStatus[]): Advic
   return out
     .filter(({ alive }) => alive === null)
     .map((one) => wayWithout({ cluster: status.cluster.name, node: one.name, host: hostOf(status, one) }));
-}
-
-export function hostOf({ hosts }: ClusterStatus, { hostId }: MemberStatus): string {
-  return hosts.get(hostId)?.name ?? hostId;
 }

@@ -5,7 +5,7 @@
  */
 import { STOP_TURN_MS, TURN_CALL_MS, type TurnRefusal } from '../../../../cluster-node/contract/maintenance.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
-import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, hostOf } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { limitMs } from '../../state/failures/limits.ts';
@@ -15,7 +15,6 @@ import { follow, memberOf } from './follow.ts';
 import {
   besideMaintenance,
   canSpare,
-  hostOf,
   isDecided,
   obstacleTo,
   type PlannedStop,

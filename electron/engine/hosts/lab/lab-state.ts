@@ -2,9 +2,10 @@
  * The files of a lab: its folder, the file that describes it, and the marker that proves that Synod may delete the
  * folder.
  */
-import { chmod, lstat, mkdir, readdir, readFile, realpath, rename, writeFile } from 'node:fs/promises';
+import { chmod, lstat, mkdir, readdir, readFile, realpath, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
+import { writeDurably } from '../../state/computer/private-files.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 
 /** Environment variable of all processes on a lab's hosts. They inherit it, so they can be found. */
@@ -130,14 +131,7 @@ function parseState(path: string, text: string): LabState {
 
 /** Replaces a JSON file atomically. */
 export async function writeJson(path: string, value: unknown): Promise<void> {
-  await replaceFile(path, `${JSON.stringify(value, null, 2)}\n`);
-}
-
-/** Replaces a file atomically, with mode 0600. */
-export async function replaceFile(path: string, text: string): Promise<void> {
-  const part = `${path}.part`;
-  await writeFile(part, text, { mode: 0o600, flush: true });
-  await rename(part, path);
+  await writeDurably(path, `${JSON.stringify(value, null, 2)}\n`);
 }
 
 /** null: the file does not exist. */

@@ -12,6 +12,7 @@ import { mkdir, open, readFile, realpath, rm, writeFile } from 'node:fs/promises
 import { resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ownUser } from '../../state/computer/own-user.ts';
+import { writeDurably } from '../../state/computer/private-files.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { fingerprintOf, knownHostName } from '../ssh/basics/known-hosts.ts';
 import { newKeyPair } from '../ssh/keys/key-pair.ts';
@@ -27,7 +28,6 @@ import {
   makeRoot,
   readIfPresent,
   readLabState,
-  replaceFile,
   writeJson,
 } from './lab-state.ts';
 import { type LabNetwork, networkOf, randomPort, reserveNetwork } from './ports.ts';
@@ -187,7 +187,7 @@ async function writeState(state: LabState): Promise<void> {
   const lines = state.hosts.map(
     (host) => `${knownHostName({ address: host.address, port: host.sshPort })} ${host.hostPublicKey}\n`,
   );
-  await replaceFile(state.knownHostsPath, lines.join(''));
+  await writeDurably(state.knownHostsPath, lines.join(''));
 }
 
 type RunningServer = Pick<ListeningReport, 'identity' | 'hosts'>;

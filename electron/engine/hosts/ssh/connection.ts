@@ -5,9 +5,10 @@
  */
 import type { Duplex } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
+import pLimit, { type LimitFunction } from 'p-limit';
 import { Patience } from '../../../../cluster-node/basics/patience.ts';
 import { limitMs } from '../../state/failures/limits.ts';
-import { ConcurrencyLimit } from './basics/concurrency-limit.ts';
+import { enter } from './basics/concurrency-limit.ts';
 import { givenUp, orGiveUp } from './basics/give-up.ts';
 import {
   isSessionShortage,
@@ -59,7 +60,7 @@ export interface SshPoolOptions {
 
 /** Shared by all connections of a pool. */
 export interface SharedByHosts {
-  connects: ConcurrencyLimit;
+  connects: LimitFunction;
   openWay: OpenWay;
   /** Aborts when the pool has ended. */
   ended: AbortSignal;
@@ -86,7 +87,7 @@ export class HostConnection {
   #target: SshTarget;
   readonly #options: SshPoolOptions;
   readonly #shared: SharedByHosts;
-  readonly #commands = new ConcurrencyLimit(CONCURRENT_COMMANDS);
+  readonly #commands = pLimit(CONCURRENT_COMMANDS);
   readonly #listeners = new Set<(state: HostConnectionState) => void>();
   #state: HostConnectionState = { kind: 'idle' };
   #link: Link | null = null;
@@ -259,7 +260,7 @@ export class HostConnection {
     const signal = waits.signal === undefined ? late.signal : AbortSignal.any([late.signal, waits.signal]);
     let release = (): void => {};
     try {
-      release = await this.#orGiveUp(this.#commands.enter(signal), signal);
+      release = await this.#orGiveUp(enter(this.#commands, signal), signal);
       const { link, running } = await this.#started(opening, { signal, timeoutMs: waits.timeoutMs });
       patience.stop();
       return await use(link, running);
@@ -327,7 +328,7 @@ export class HostConnection {
         keepaliveIntervalMs: this.#options.keepaliveIntervalMs ?? 5_000,
         nodePath: this.#options.nodePath ?? process.execPath,
         openWay: async (to) => await this.#orGiveUp(this.#shared.openWay(to, signal), signal),
-        enter: async () => await this.#orGiveUp(this.#shared.connects.enter(signal), signal),
+        enter: async () => await this.#orGiveUp(enter(this.#shared.connects, signal), signal),
         signal,
       });
       return this.#adopt(link);

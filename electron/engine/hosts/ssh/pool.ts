@@ -1,5 +1,5 @@
 /** All connections of the console: one for each host and jump host. Only a few are opened at the same time. */
-import { ConcurrencyLimit } from './basics/concurrency-limit.ts';
+import pLimit from 'p-limit';
 import { type SshTarget, targetKey } from './basics/target.ts';
 import { HostConnection, type SharedByHosts, type SshPoolOptions, type WaitOptions } from './connection.ts';
 import { WAKE_LOOK_MS, WakeWatch } from './wake.ts';
@@ -19,7 +19,7 @@ export class SshPool {
     const watch = new WakeWatch(options.senses);
     this.#wakeTimer = setInterval(() => watch.look() && this.wake(), WAKE_LOOK_MS).unref();
     this.#shared = {
-      connects: new ConcurrencyLimit(options.concurrentConnects ?? 6),
+      connects: pLimit(options.concurrentConnects ?? 6),
       openWay: openWayOver((hop) => this.#hop(hop)),
       ended: this.#ended.signal,
     };

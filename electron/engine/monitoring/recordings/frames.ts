@@ -1,6 +1,7 @@
 /** Turns the flight records of a cluster into frames of the history. */
 
 import { clientStates } from '../../../../cluster-node/contract/client-service.ts';
+import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
 import { callsIn, handshakesIn, type RecordedSample } from '../../../../cluster-node/contract/recording.ts';
 import { recordedClientService } from '../../../../cluster-node/judgement/client-service.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
@@ -47,7 +48,7 @@ export function* framesOf(
     ))
       frame.put(hostId, { cpuRatio, load1, memoryUsedRatio, diskUsedRatio });
     // Busy nodes miss a second now and then, and the one that is left may be cut off.
-    const isBlip = seen.length <= voters.length / 2 && atUnixMs - ledAtUnixMs <= BLIP_MS;
+    const isBlip = !isMajority(seen.length, voters.length) && atUnixMs - ledAtUnixMs <= BLIP_MS;
     const figures = clusterFigures(seen, voters, isWhole && !isBlip);
     if (figures.leader) ledAtUnixMs = atUnixMs;
     isBorn ||= Boolean(figures.leader);

@@ -9,7 +9,7 @@ import {
   sayWhatOutlivesHosts,
   takesBackups,
 } from '../../../contract/scheduled-backups.ts';
-import type { ClusterStatus } from './cluster-status.ts';
+import { type ClusterStatus, hostOf } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';
 import type { ClusterDesired } from './observed-cluster.ts';
 
@@ -65,10 +65,6 @@ function senderToOwnDisk(status: ClusterStatus): MemberStatus | undefined {
     .flatMap(({ sample }) => sample?.backups ?? [])
     .filter((one) => one.lastAtUnixMs === lastAtUnixMs);
   return members.find(({ memberSlot }) => reports.some(({ ownDiskOf }) => ownDiskOf === memberSlot));
-}
-
-function hostOf({ hosts }: ClusterStatus, { hostId }: MemberStatus): string {
-  return hosts.get(hostId)?.name ?? hostId;
 }
 
 export function backupCautions(status: ClusterStatus): Caution[] {

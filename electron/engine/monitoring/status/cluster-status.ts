@@ -171,3 +171,7 @@ export function writesPerSecondOf(status: ClusterStatus): number | null {
   const rates = status.members.flatMap((member) => (member.sample ? (member.observation?.writesPerSecond ?? []) : []));
   return rates.length === 0 ? null : rates.reduce((sum, rate) => sum + rate, 0);
 }
+
+export function hostOf({ hosts }: ClusterStatus, { hostId }: { readonly hostId: string }): string {
+  return hosts.get(hostId)?.name ?? hostId;
+}

@@ -8,7 +8,7 @@ import type { Diagnosis } from '../../../contract/diagnoses.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
 import { type Advice, advice, joined, remediesOf, seeLog, textOf } from '../../state/failures/pure/advice.ts';
 import { hasClientFault, isInjected } from './clients-view.ts';
-import type { ClusterStatus } from './cluster-status.ts';
+import { type ClusterStatus, hostOf } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';
 import {
   adviceUnder,
@@ -60,7 +60,7 @@ export function adviceFor(condition: ConditionName, members: readonly MemberStat
   const each = (kind: Remedy['kind']): Remedy[] =>
     OF_CLUSTER.has(kind)
       ? [{ kind, cluster }]
-      : members.map((member) => ({ kind, cluster, node: member.name, host: hostOf(member, status) }));
+      : members.map((member) => ({ kind, cluster, node: member.name, host: hostOf(status, member) }));
   return advice(
     say?.(placesOf(members, status)) ?? '',
     ...(incident?.[0] === 'certificates' ? [wayToRenew(cluster, status.keys)] : remedies.flatMap(each)),
@@ -177,11 +177,7 @@ function placesOf(members: readonly MemberStatus[], status: ClusterStatus) {
   const all = (part: (member: MemberStatus) => string) => listed([...new Set(members.map(part))]);
   return {
     nodes: all(({ name }) => name),
-    hosts: all((member) => hostOf(member, status)),
+    hosts: all((member) => hostOf(status, member)),
     ports: all(({ clientPort }) => String(clientPort)),
   };
-}
-
-function hostOf({ hostId }: MemberStatus, { hosts }: ClusterStatus): string {
-  return hosts.get(hostId)?.name ?? hostId;
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { between, bridge, isolate, majoritiesRing, mute } from '../../../contract/partitions.ts';
-import { availabilityOf, CutLinks, quorumSize } from './links.ts';
+import { availabilityOf, CutLinks } from './links.ts';
 
 const five = [1, 2, 3, 4, 5];
 
@@ -21,7 +21,7 @@ describe('who can lead and who works', () => {
       { working: five, candidates: [3], leader: 3 },
     ],
   ])('%s', (...[, alive, cut, leader, expected]) => {
-    expect(availabilityOf({ alive, cut: new CutLinks(cut), size: quorumSize(5), leader })).toEqual(expected);
+    expect(availabilityOf({ alive, cut: new CutLinks(cut), size: 3, leader })).toEqual(expected);
   });
 
   it('gives every member of a ring of majorities its own majority', () => {

@@ -31,11 +31,6 @@ function key(from: number, to: number): string {
   return `${from}>${to}`;
 }
 
-/** Majority of `voters`. */
-export function quorumSize(voters: number): number {
-  return Math.floor(voters / 2) + 1;
-}
-
 /** Members of `alive` that exchange messages with `memberSlot` in both directions. Includes itself if it is alive. */
 export function reachOf(memberSlot: number, alive: readonly number[], cut: CutLinks): number[] {
   return alive.includes(memberSlot) ? alive.filter((other) => cut.bothWays(memberSlot, other)) : [];

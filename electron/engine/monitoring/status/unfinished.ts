@@ -3,7 +3,7 @@
 import type { Remedy } from '../../../contract/remedies.ts';
 import { sayLaterAuthority, underLaterAuthority, unfinishedKeys } from '../../state/certificates/pure/keys-state.ts';
 import { type Advice, advice, joined } from '../../state/failures/pure/advice.ts';
-import { type ClusterStatus, isServing } from './cluster-status.ts';
+import { type ClusterStatus, hostOf, isServing } from './cluster-status.ts';
 import { sayLaterGeneration, sayRival } from './generations.ts';
 import { isMissing } from './lost-quorum.ts';
 import type { MemberStatus } from './member-status.ts';
@@ -83,16 +83,15 @@ function unfinishedSteps(status: ClusterStatus): Advice[] {
 }
 
 function unfinishedMembers(status: ClusterStatus): Advice[] {
-  const { members, leaving, hosts } = status;
+  const { members, leaving } = status;
   const { name: cluster, lifecycle } = status.cluster;
-  const hostOf = ({ hostId }: MemberDesired) => hosts.get(hostId)?.name ?? hostId;
-  const on = (member: MemberDesired) => `${member.name} on ${hostOf(member)}`;
+  const on = (member: MemberDesired) => `${member.name} on ${hostOf(status, member)}`;
   const folderOf = ({ dataFolder }: MemberDesired) => (dataFolder ? { folder: dataFolder } : {});
   // Only the stored order tells a replacement on another host from an addition.
   const { kind, node: replaced, host } = status.storedChange?.order ?? {};
   const replacedBy = (member: MemberDesired) =>
     [...members, ...leaving].find(({ name, hostId }) =>
-      kind === 'replaceNode' && host === hostOf(member)
+      kind === 'replaceNode' && host === hostOf(status, member)
         ? name === replaced
         : hostId === member.hostId && name !== member.name,
     );
@@ -103,7 +102,11 @@ function unfinishedMembers(status: ClusterStatus): Advice[] {
     ...replacing.map((member) => {
       const { name: node, hostId } = replacedBy(member) ?? {};
       const text = `${on(member)} is to replace ${node}${hostId === member.hostId ? ' there' : ''}. Replace it again to continue.`;
-      return advice(text, { kind: 'replaceNode', cluster, node, host: hostOf(member), ...folderOf(member) }, ...giveUp);
+      return advice(
+        text,
+        { kind: 'replaceNode', cluster, node, host: hostOf(status, member), ...folderOf(member) },
+        ...giveUp,
+      );
     }),
     ...joining
       .filter((member) => !replacing.includes(member))
@@ -112,7 +115,7 @@ function unfinishedMembers(status: ClusterStatus): Advice[] {
           member.standing === 'learner'
             ? `${on(member)} learns and does not vote. Add it again to continue, or remove it.`
             : `${on(member)} is not in the cluster. Add a new node there, or remove what is left.`,
-          { kind: 'addNode', cluster, host: hostOf(member), ...folderOf(member) },
+          { kind: 'addNode', cluster, host: hostOf(status, member), ...folderOf(member) },
           { kind: 'removeNode', cluster, node: member.name },
           ...giveUp,
         ),
@@ -139,7 +142,7 @@ function unfinishedMembers(status: ClusterStatus): Advice[] {
         advice(
           `${on(member)} was removed, but its host was not cleaned. Remove the node again. If the host is gone for good, remove it from the fleet.`,
           { kind: 'removeNode', cluster, node: member.name },
-          { kind: 'forgetHost', host: hostOf(member) },
+          { kind: 'forgetHost', host: hostOf(status, member) },
         ),
       ),
   ];
@@ -147,13 +150,11 @@ function unfinishedMembers(status: ClusterStatus): Advice[] {
 
 /** Nodes are not former members for good while the recovery can be abandoned. */
 function formerMembers(status: ClusterStatus): Advice[] {
-  const { cluster, leaving, hosts } = status;
+  const { cluster, leaving } = status;
   return leaving
     .filter(({ former }) => former && (former.hasStoodDown || !isUnproven(cluster)))
     .filter(({ hostId }) => !joiningOf(status).some((member) => member.hostId === hostId))
-    .map((member) =>
-      sayFormer(member, { cluster: cluster.name, host: hosts.get(member.hostId)?.name ?? member.hostId }),
-    );
+    .map((member) => sayFormer(member, { cluster: cluster.name, host: hostOf(status, member) }));
 }
 
 function sayFormer(

@@ -7,8 +7,9 @@ import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isRevoked, lastCommonName, plainSerial, type Revoked } from '../../../../cluster-node/contract/trust.ts';
 import type { IssuedCertificate } from '../../../contract/cas.ts';
+import { writeDurably } from '../computer/private-files.ts';
 import { issue, type KeyPair, userLeaf } from './certificates.ts';
-import { loadCertificate, loadKey, pairNamesIn, savePair, writeDurably } from './key-files.ts';
+import { loadCertificate, loadKey, pairNamesIn, savePair } from './key-files.ts';
 import { endOf, isDue, isPair, isSignedBy } from './validity.ts';
 
 export const OPERATOR = 'operator';

@@ -4,9 +4,10 @@
  */
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { writeDurably } from '../computer/private-files.ts';
 import { certificateOf, type Issuer, isSameRoot, rootOf } from './issuer.ts';
 import { type KeptCas, parseIssuer } from './kept-cas.ts';
-import { AUTHORITY, loadAuthorities, readText, writeDurably } from './key-files.ts';
+import { AUTHORITY, loadAuthorities, readText } from './key-files.ts';
 import { ISSUER_FILE, type KeyRotation } from './key-rotation.ts';
 import { isPair } from './validity.ts';
 

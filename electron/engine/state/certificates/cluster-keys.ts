@@ -9,7 +9,9 @@
  */
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
 import { CONSOLE_USER } from '../../../../cluster-node/contract/console-user.ts';
+import { writeDurably } from '../computer/private-files.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { StoredCluster, StoredMember } from '../store/records.ts';
 import { createAuthority, issue, type KeyPair, operatorLeaf, userLeaf } from './certificates.ts';
@@ -17,7 +19,7 @@ import { OPERATOR, renewClientFiles, replaceClientPair, USERS } from './client-f
 import { ClusterIssuers } from './cluster-issuers.ts';
 import type { Issuer } from './issuer.ts';
 import type { KeptCas } from './kept-cas.ts';
-import { AUTHORITY, loadAuthorities, loadKey, loadPair, pairNamesIn, savePair, writeDurably } from './key-files.ts';
+import { AUTHORITY, loadAuthorities, loadKey, loadPair, pairNamesIn, savePair } from './key-files.ts';
 import { changeNotes, readNotes } from './key-notes.ts';
 import { canGoBack, KeyRotation, type Rotation } from './key-rotation.ts';
 import { namesInEffect } from './names.ts';
@@ -151,7 +153,7 @@ export class ClusterKeys {
       validAuthority: pair !== null && isValid(pair.certificate) ? pair.certificate : null,
       rotation: next === undefined || isValid(next) ? rotation : null,
       former: former.length === 0 ? 'none' : use,
-      isExpired: expired.length >= members.length / 2,
+      isExpired: !isMajority(members.length - expired.length, members.length),
     };
   }
 

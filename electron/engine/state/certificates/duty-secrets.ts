@@ -3,9 +3,10 @@ import { hash } from 'node:crypto';
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Duties, type DutiesFile, dutiesText, secretsSchema } from '../../../../cluster-node/contract/duties.ts';
+import { writeDurably } from '../computer/private-files.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { StoredCluster } from '../store/records.ts';
-import { readText, writeDurably } from './key-files.ts';
+import { readText } from './key-files.ts';
 
 const FILE = 'secrets.json';
 const PENDING = 'secrets-for-';

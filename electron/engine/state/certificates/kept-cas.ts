@@ -8,11 +8,11 @@ import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { CaImport, CaRequest, KeptCa } from '../../../contract/cas.ts';
+import { writeDurably } from '../computer/private-files.ts';
 import { FailureError } from '../failures/failure.ts';
 import { badCa, readWithKeys } from './ca-files.ts';
 import { loadX509, signingKeysOf } from './certificates.ts';
 import { certificateOf, type Issuer, issuerAmong, issuerSchema, viewOf } from './issuer.ts';
-import { writeDurably } from './key-files.ts';
 import { isPair } from './validity.ts';
 
 const RSA_BITS = 3072;

@@ -4,12 +4,11 @@
  * a certificate without its key.
  */
 
-import { randomBytes } from 'node:crypto';
-import { mkdir, open, readdir, readFile, rename } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { mkdir, readdir, readFile, rename } from 'node:fs/promises';
+import { join } from 'node:path';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import { decodeText } from '../../../contract/text-file.ts';
-import { syncFolder } from '../computer/private-files.ts';
+import { syncFolder, writeDurably } from '../computer/private-files.ts';
 import { certificatesIn, type KeyPair } from './certificates.ts';
 
 export const AUTHORITY = 'ca';
@@ -65,23 +64,6 @@ export function readText(path: string): Promise<string | null> {
     if (error.code === 'ENOENT') return null;
     throw error;
   });
-}
-
-/**
- * Writes a file atomically with mode 0600: to a temporary file, which is synced and renamed. Then the folder is
- * synced.
- */
-export async function writeDurably(path: string, content: string): Promise<void> {
-  const aside = `${path}.${randomBytes(4).toString('hex')}`;
-  const file = await open(aside, 'wx', 0o600);
-  try {
-    await file.writeFile(content);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-  await rename(aside, path);
-  await syncFolder(dirname(path));
 }
 
 async function readFirst(folders: readonly string[], file: string): Promise<string | null> {

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { writeDurably } from './key-files.ts';
+import { writeDurably } from '../computer/private-files.ts';
 
 const notesSchema = z.object({
   /** The certificate of the authority whose key was exported or imported, so that there is another copy. */

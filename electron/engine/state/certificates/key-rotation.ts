@@ -15,10 +15,10 @@
 import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { syncFolder } from '../computer/private-files.ts';
+import { syncFolder, writeDurably } from '../computer/private-files.ts';
 import type { KeyPair } from './certificates.ts';
 import type { Issuer } from './issuer.ts';
-import { AUTHORITY, loadAuthorities, movePairs, pairNamesIn, readText, savePair, writeDurably } from './key-files.ts';
+import { AUTHORITY, loadAuthorities, movePairs, pairNamesIn, readText, savePair } from './key-files.ts';
 
 export const rotationPhaseSchema = z.enum(['trustBoth', 'handOut', 'renew', 'forgetOld', 'settle']);
 export type RotationPhase = z.infer<typeof rotationPhaseSchema>;

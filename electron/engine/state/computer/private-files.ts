@@ -1,7 +1,8 @@
 /** Creates files and folders that only this user can read, and makes them durable. Some contain keys. */
 import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { chmodSync, closeSync, mkdirSync, openSync, statSync } from 'node:fs';
-import { type FileHandle, open, rm } from 'node:fs/promises';
+import { type FileHandle, open, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
 import { folderIn } from './folders.ts';
 import { system } from './system.ts';
@@ -93,4 +94,12 @@ export async function syncFolder(path: string): Promise<void> {
   if (system === 'windows') return;
   const folder = await open(path, 'r');
   await folder.sync().finally(() => folder.close());
+}
+
+/** Replaces a file atomically with mode 0600, and syncs it and its folder. */
+export async function writeDurably(path: string, content: string): Promise<void> {
+  const aside = `${path}.${randomBytes(4).toString('hex')}`;
+  await writeFile(aside, content, { flag: 'wx', mode: 0o600, flush: true });
+  await rename(aside, path);
+  await syncFolder(dirname(path));
 }

@@ -5,9 +5,10 @@
  */
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
-import { chmodSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, readFileSync, rmSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import * as z from 'zod';
+import { writeDurably } from './private-files.ts';
 import { system } from './system.ts';
 
 /** In bytes (unix(7), without the final zero). */
@@ -56,8 +57,7 @@ export async function listenWithPasswords(path: string, address: string, onSocke
     onSocket(socket);
   });
   await once(server.listen(address), 'listening');
-  writeFileSync(`${path}.new`, JSON.stringify(pipe), { mode: 0o600 });
-  renameSync(`${path}.new`, path);
+  await writeDurably(path, JSON.stringify(pipe));
   return server;
 }
 

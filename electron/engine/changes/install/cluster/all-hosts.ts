@@ -1,5 +1,4 @@
-import { ConcurrencyLimit } from '../../../hosts/ssh/basics/concurrency-limit.ts';
-
+import pLimit from 'p-limit';
 /**
  * Number of hosts that are worked on at the same time. Fewer connections are opened at the same time, but open ones
  * cost little.
@@ -8,12 +7,7 @@ const HOSTS_AT_ONCE = 16;
 
 /** Runs `work` for all items, with a limited number in parallel. Waits for all of them, then throws the first error. */
 export async function allHosts<T>(items: readonly T[], work: (item: T) => Promise<void>): Promise<void> {
-  const limit = new ConcurrencyLimit(HOSTS_AT_ONCE);
-  const ends = await Promise.allSettled(
-    items.map(async (item) => {
-      const release = await limit.enter();
-      await work(item).finally(release);
-    }),
-  );
+  const limit = pLimit(HOSTS_AT_ONCE);
+  const ends = await Promise.allSettled(items.map((item) => limit(work, item)));
   for (const end of ends) if (end.status === 'rejected') throw end.reason;
 }

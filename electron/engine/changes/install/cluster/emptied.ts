@@ -1,4 +1,5 @@
 /** The steps that keep a node from being installed again on a host that has lost it. */
+import { isMajority } from '../../../../../cluster-node/contract/configuration.ts';
 import { listed } from '../../../../../cluster-node/contract/wording.ts';
 import { advice, objections } from '../../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
@@ -6,7 +7,6 @@ import { refusedBy } from '../../runner/admission.ts';
 import type { HostApply } from '../host/host-apply.ts';
 import { emptiedMembers, emptiedRefusal, sayEmptied } from '../plan/emptied-hosts.ts';
 import { type Rollout, type RolloutStep } from './rollout.ts';
-import { isMajority } from './some-hosts.ts';
 
 /** `before`: the cluster before this operation. */
 export const refuseEmptied = (before: StoredCluster): RolloutStep => ({

@@ -1,4 +1,5 @@
 /** Examines hosts for a plan, and decides what a host that does not answer means for it. */
+import { isMajority } from '../../../../../cluster-node/contract/configuration.ts';
 import { wayWithout } from '../../../hosts/registry/host-in-use.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { type FailureFacts, failureOf } from '../../../state/failures/failure.ts';
@@ -6,7 +7,7 @@ import { type Advice, failureAsAdvice } from '../../../state/failures/pure/advic
 import type { ClusterContext } from '../host/context.ts';
 import type { HostWish } from '../host/host-wish.ts';
 import { type LookedHost, lookAtHost } from '../host/look.ts';
-import { hasStoppedWriting, isMajority } from './some-hosts.ts';
+import { hasStoppedWriting } from './some-hosts.ts';
 
 /** Advice for a host that does not answer and may never return, if the cluster works without it. */
 export function wayWithoutHost({ hosts, nodes }: ClusterContext, { cluster, member, host }: HostWish): Advice[] {

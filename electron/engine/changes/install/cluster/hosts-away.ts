@@ -1,4 +1,5 @@
 /** Decides whether a rollout may go on without hosts that do not answer, and says what is left for them. */
+import { isMajority } from '../../../../../cluster-node/contract/configuration.ts';
 import { listed } from '../../../../../cluster-node/contract/wording.ts';
 import { wayWithout } from '../../../hosts/registry/host-in-use.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
@@ -9,7 +10,7 @@ import type { HostApply } from '../host/host-apply.ts';
 import type { HostWish } from '../host/host-wish.ts';
 import { allHosts } from './all-hosts.ts';
 import { type Rollout, type RolloutStep } from './rollout.ts';
-import { hasStoppedWriting, isMajority } from './some-hosts.ts';
+import { hasStoppedWriting } from './some-hosts.ts';
 
 /**
  * Examines the hosts. `needs`: how many must answer. `allWhileServing`: a majority is enough only if the cluster has

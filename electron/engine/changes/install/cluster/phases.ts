@@ -1,5 +1,6 @@
 /** The steps that changes of a whole cluster are made of. See `clusters/provisioning.ts` for their order. */
 
+import { isMajority } from '../../../../../cluster-node/contract/configuration.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { limitMs } from '../../../state/failures/limits.ts';
@@ -18,7 +19,6 @@ import { loadedDigestOf } from './certificate-hosts.ts';
 import { hostsLeft } from './hosts-away.ts';
 import { restartInTurn, type Turn } from './rolling.ts';
 import { type Rollout, type RolloutStep, WHOLE } from './rollout.ts';
-import { isMajority } from './some-hosts.ts';
 import { recordUnmanaged } from './unmanaged-members.ts';
 
 export const QUORUM = { ...WHOLE, step: 'Quorum' };
@@ -209,12 +209,8 @@ function isPartial({ away, stopped }: Rollout): boolean {
 }
 
 async function startAll(rollout: Rollout): Promise<void> {
-  const {
-    parts,
-    cluster: { clusterId },
-    hosts,
-    run,
-  } = rollout;
+  const { parts, hosts, run } = rollout;
+  const { clusterId } = rollout.cluster;
   const running = hosts.filter((one) => one.mustRestart);
   const isDown = !hosts.some((one) => one.mustStart) && isServing(parts.nodes.status(clusterId)) === false;
   await allHosts(

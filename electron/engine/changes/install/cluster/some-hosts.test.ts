@@ -1,10 +1,11 @@
 /** When an apply may go on without a host that does not answer. */
 import { expect, it } from 'vitest';
+import { isMajority } from '../../../../../cluster-node/contract/configuration.ts';
 import type { NodePort } from '../../../monitoring/live/node-port.ts';
 import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import type { GenerationBeginning } from '../../../monitoring/status/observed-cluster.ts';
 import { type Change, NOW, observedExample } from '../../../monitoring/status/observed-example.ts';
-import { hasStoppedWriting, isMajority } from './some-hosts.ts';
+import { hasStoppedWriting } from './some-hosts.ts';
 
 const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };
 

@@ -4,10 +4,6 @@ import { type ClusterStatus, isServing } from '../../../monitoring/status/cluste
 import { limitMs } from '../../../state/failures/limits.ts';
 import { followWork } from '../../runner/work-watch.ts';
 
-export function isMajority(some: number, all: number): boolean {
-  return some > all / 2;
-}
-
 /** True if every working node refuses puts for its quota. A new quota takes effect with a restart. */
 export function isAboveQuota({ members, working }: ClusterStatus): boolean {
   const samples = members.flatMap(({ memberSlot, sample }) => (working.includes(memberSlot) && sample) || []);

@@ -7,8 +7,8 @@ import { createReadStream, existsSync } from 'node:fs';
 import { mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import pLimit from 'p-limit';
 import type { BackupContent, RestoreRequest } from '../../../../contract/backup.ts';
-import { ConcurrencyLimit } from '../../../hosts/ssh/basics/concurrency-limit.ts';
 import { syncFolder } from '../../../state/computer/private-files.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { generationOf, type StoredCluster, seedSchema } from '../../../state/store/records.ts';
@@ -21,7 +21,7 @@ const SEEDS = 'seed';
 
 export class Seeds {
   /** Restores as new begin one at a time. Equal plans have the same cluster id, and so the same file. */
-  readonly newClusters = new ConcurrencyLimit(1);
+  readonly newClusters = pLimit(1);
   readonly #store: FleetStore;
   readonly #clustersDir: string;
 

@@ -3,9 +3,10 @@
  * computed once.
  */
 
+import pLimit, { type LimitFunction } from 'p-limit';
 import type { HostCall, HostPort } from '../../../hosts/port/host-port.ts';
 import type { Uploaded } from '../../../hosts/port/transport.ts';
-import { ConcurrencyLimit } from '../../../hosts/ssh/basics/concurrency-limit.ts';
+import { enter } from '../../../hosts/ssh/basics/concurrency-limit.ts';
 import type { EngineResources } from '../../../state/computer/resources.ts';
 import type { ShippedResource } from '../plan/resources.ts';
 import type { FileFacts, Runtimes } from './runtimes.ts';
@@ -29,7 +30,7 @@ export class Shipping {
   readonly #resources: EngineResources;
   readonly #runtimes: Runtimes;
   /** Keyed by host and path. */
-  readonly #turns = new Map<string, ConcurrencyLimit>();
+  readonly #limits = new Map<string, LimitFunction>();
 
   constructor(parts: { resources: EngineResources; runtimes: Runtimes }) {
     this.#resources = parts.resources;
@@ -51,9 +52,9 @@ export class Shipping {
    */
   async ship(port: Pick<HostPort, 'upload'>, file: ShippedResource, options: ShipOptions): Promise<Uploaded> {
     const place = `${options.login.hostId} ${file.path}`;
-    const turn = this.#turns.get(place) ?? new ConcurrencyLimit(1);
-    this.#turns.set(place, turn);
-    const release = await turn.enter(options.signal);
+    const limit = this.#limits.get(place) ?? pLimit(1);
+    this.#limits.set(place, limit);
+    const release = await enter(limit, options.signal);
     try {
       const upload = {
         localPath: await this.#pathOf(file.source, options),

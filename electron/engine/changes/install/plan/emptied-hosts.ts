@@ -4,6 +4,7 @@
  * such a node looks like any other, so even the first is refused: hosts may be emptied in turn. Pure.
  */
 import * as z from 'zod';
+import { isMajority } from '../../../../../cluster-node/contract/configuration.ts';
 import { listed } from '../../../../../cluster-node/contract/wording.ts';
 import { isUnproven } from '../../../monitoring/status/unfinished-order.ts';
 import { type Advice, advice } from '../../../state/failures/pure/advice.ts';
@@ -53,13 +54,13 @@ export function emptiedMembers<Member extends SeenMember>(known: KnownCluster, m
   // An unfinished creation or addition may not have reached a host yet.
   const wasInstalled = ({ memberSlot, joined }: Member) =>
     (!isCreation && joined === null) || members.some(({ holds }) => holds?.met.includes(memberSlot));
-  return founding.length > (founders.length || members.length) / 2 || emptied.some(wasInstalled) ? emptied : [];
+  return isMajority(founding.length, founders.length || members.length) || emptied.some(wasInstalled) ? emptied : [];
 }
 
 /** Why an apply must not install the missing nodes. null: it may. */
 export function emptiedRefusal(known: KnownCluster, members: readonly SeenMember[]): Advice | null {
   const emptied = emptiedMembers(known, members);
-  const hasMajority = emptied.length < members.length / 2;
+  const hasMajority = isMajority(members.length - emptied.length, members.length);
   // Only an apply finishes the restore of an earlier release, and no node can be replaced before that.
   if (emptied.length === 0 || (hasMajority && isUnproven(known))) return null;
   return sayEmptied(known.name, emptied, hasMajority ? 'replace' : 'recover');
