@@ -61,7 +61,7 @@ const recoverySchema = z.object({
   /** Nodes that must not survive although their hosts answer. Their disks are used unless logs differ. */
   without: z.array(nodeIdSchema).max(63).default([]),
 });
-export type RecoveryWish = z.infer<typeof recoverySchema>;
+export type RecoveryChoice = z.infer<typeof recoverySchema>;
 
 const recoveryOrderSchema = recoverySchema.extend({
   /** As in the preview. The recovery is refused if they are others by now. */

@@ -9,7 +9,7 @@ import { type FileHost, isSettled } from './file-hosts.ts';
 import { memberChanges, type NodeChange, type PresentNode, type WantedNode } from './member-changes.ts';
 import { beginPart, type FileReader, type Objections, type Step } from './parts.ts';
 
-interface MembersWish {
+interface DesiredMembers {
   readonly file: ClusterFile;
   readonly hosts: readonly FileHost[];
   readonly status: ClusterStatus;
@@ -26,12 +26,12 @@ export function wantedNode(file: ClusterFile, { entry }: FileHost): WantedNode {
   };
 }
 
-export async function memberSteps(parts: FileReader, wish: MembersWish): Promise<{ steps: Step[] } & Objections> {
-  const { file, hosts, status } = wish;
+export async function memberSteps(parts: FileReader, desired: DesiredMembers): Promise<{ steps: Step[] } & Objections> {
+  const { file, hosts, status } = desired;
   const cluster = status.cluster.name;
   const wanted = hosts.map((host) => wantedNode(file, host));
-  const { changes, left } = memberChanges(presentNodes(parts, wish), wanted);
-  let { quorum } = wish;
+  const { changes, left } = memberChanges(presentNodes(parts, desired), wanted);
+  let { quorum } = desired;
   const steps = changes.map((change, at) => {
     const assumed = quorum;
     quorum = after(quorum, change, -1 - at);
@@ -48,7 +48,7 @@ export async function memberSteps(parts: FileReader, wish: MembersWish): Promise
   return { steps: await Promise.all(steps), ...objections([], left.map(stays)) };
 }
 
-function presentNodes({ store, hosts }: FileReader, { hosts: wanted, status, quorum }: MembersWish): PresentNode[] {
+function presentNodes({ store, hosts }: FileReader, { hosts: wanted, status, quorum }: DesiredMembers): PresentNode[] {
   const { clusterId } = status.cluster;
   const members = store.listNodes(clusterId);
   return members

@@ -25,7 +25,7 @@ import type { FileReader, Objections, Steps } from './parts.ts';
 /** An engine that has just started needs this long for the first samples of a slow host. */
 const HEARD_WITHIN_MS = 15_000;
 
-interface Wish {
+interface DesiredCluster {
   readonly file: ClusterFile;
   readonly hosts: readonly FileHost[];
   readonly cluster: StoredCluster;
@@ -34,9 +34,9 @@ interface Wish {
 /** A member, and its host in the file. `answers`: now, or presumably once its host is changed. */
 type Placed = MemberStatus & { readonly host: FileHost | undefined; readonly answers: boolean };
 
-export async function changes(parts: FileReader, wish: Wish): Promise<Steps> {
-  const { file, hosts, cluster } = wish;
-  const refusals = unchangeable(parts, wish);
+export async function changes(parts: FileReader, desired: DesiredCluster): Promise<Steps> {
+  const { file, hosts, cluster } = desired;
+  const refusals = unchangeable(parts, desired);
   if (refusals.length > 0) return { steps: [], onHosts: null, objections: [objections(refusals, [])] };
   const status = await heard(parts, cluster);
   const placed = status.members.map((member): Placed => {
@@ -49,7 +49,7 @@ export async function changes(parts: FileReader, wish: Wish): Promise<Steps> {
   const started = placed.filter((one) => one.standing === 'voter' && one.answers && !lacksItsData(status, one));
   const working = needsStart ? started.map(({ memberSlot }) => memberSlot) : status.working;
   const members = await memberSteps(parts, { file, hosts, status, quorum: { voters: status.voters, working } });
-  const looked = await lookAtHosts(parts, wish, { placed, needsStart });
+  const looked = await lookAtHosts(parts, desired, { placed, needsStart });
 
   const differences = settingDifferences(cluster, file);
   const isOwed = differences.length > 0 || isUnfinished(status);
@@ -64,7 +64,7 @@ export async function changes(parts: FileReader, wish: Wish): Promise<Steps> {
   const runs = (isForeseen && looked.runs) || runsOf(planApply({}, observeStored(parts, cluster.clusterId)));
   const needsAll = (!isForeseen || hasRestarts(looked)) && !needsStart && hosts.length < 3;
   const stopsWrites = needsAll || looked?.stopsWrites === true;
-  const apply = (title: string) => applyStep(wish, { title, runs, stopsWrites });
+  const apply = (title: string) => applyStep(desired, { title, runs, stopsWrites });
   const title = differences.length > 0 ? `Change ${differences.join(', ')}` : 'Apply the pending changes to the hosts';
   const steps =
     needsStart && members.steps.length > 0
@@ -84,7 +84,7 @@ export async function changes(parts: FileReader, wish: Wish): Promise<Steps> {
   return { steps, onHosts: looked?.changes ? looked : null, objections: others };
 }
 
-function unchangeable({ operations, store, nodes }: FileReader, { file, hosts, cluster }: Wish): Advice[] {
+function unchangeable({ operations, store, nodes }: FileReader, { file, hosts, cluster }: DesiredCluster): Advice[] {
   const { name, clusterId, place } = cluster;
   const conflicts = conflictRefusals(operations, { cluster });
   if (conflicts.length > 0) return conflicts;
@@ -130,7 +130,7 @@ async function heard({ nodes, hosts, store }: FileReader, cluster: StoredCluster
 /** The plan of the hosts with the file's settings. null: it would object to what earlier steps clear away. */
 async function lookAtHosts(
   parts: FileReader,
-  { file, hosts: wanted, cluster }: Wish,
+  { file, hosts: wanted, cluster }: DesiredCluster,
   { placed, needsStart }: { placed: readonly Placed[]; needsStart: boolean },
 ): Promise<ClusterPlan | null> {
   const isChanging = ({ host }: Placed) => host !== undefined && !isSettled(parts, host);

@@ -16,7 +16,7 @@ import {
 } from '../../state/store/records.ts';
 import { type NodeOnHost, reachNode, surveyFolder } from '../data-folders/read-folder.ts';
 import { allHosts } from '../install/cluster/all-hosts.ts';
-import { wishesOf } from '../install/cluster/planning.ts';
+import { desiredHostsOf } from '../install/cluster/planning.ts';
 import {
   type ClusterStep,
   type ClusterWork,
@@ -210,13 +210,15 @@ async function stopForGood({ parts, cluster, claim, log }: ClusterWork, order: R
   const node = place.node(member.nodeId);
   const before = beforeOrder(parts.store, cluster, order);
   const members = before.nodes.filter(({ isLeaving }) => !isLeaving);
-  const wish = (await wishesOf(parts, before.cluster, members)).find((one) => one.member.nodeId === member.nodeId);
+  const desired = (await desiredHostsOf(parts, before.cluster, members)).find(
+    (one) => one.member.nodeId === member.nodeId,
+  );
   // A former member that the recovery has brought back has no configuration to return to.
   let configure: HostStep[] | null = null;
-  if (wish) {
+  if (desired) {
     const { steps, observed } = await lookAtHost(
       parts,
-      { ...wish, moved: members.filter(hasMoved).map(addressOf) },
+      { ...desired, moved: members.filter(hasMoved).map(addressOf) },
       reading,
     );
     if (generationIn(observed.contents.get(node.config)) !== order.generation.number)
@@ -224,7 +226,7 @@ async function stopForGood({ parts, cluster, claim, log }: ClusterWork, order: R
     configure = steps.filter(({ resource }) => resource.kind === 'file' && resource.path === node.config);
   }
   const { generation = { number: 1, startedAtUnixMs: cluster.createdAtUnixMs } } = before.cluster;
-  const votedIn = wish && !isUnproven(before.cluster) ? generation : undefined;
+  const votedIn = desired && !isUnproven(before.cluster) ? generation : undefined;
   const input = { node: on, steps: configure, votedIn, fence: claim.fence(place) };
   await runOnNode(parts, { script: stopOnHost, input }, { ...reading, on, what: `stop ${member.name}` });
   return { state: 'succeeded', detail: `${member.name} is stopped` } as const;

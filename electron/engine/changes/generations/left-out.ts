@@ -17,7 +17,7 @@ export function sayHostsLeftOut(rollout: Rollout): string {
 
 function adviceForAway({ parts, away, cluster }: Rollout): Advice[] {
   if (away.length === 0 || isServing(parts.nodes.status(cluster.clusterId)) === false) return [];
-  const hosts = listed(away.map(({ wish }) => wish.host.name));
+  const hosts = listed(away.map(({ desired }) => desired.host.name));
   const text = `${hosts} did not answer. The other nodes refuse the old data there: apply the plan when ${away.length === 1 ? 'it is' : 'they are'} back.`;
   return [advice(text, { kind: 'applyPlan', cluster: cluster.name })];
 }

@@ -25,7 +25,7 @@ import { allHosts } from '../install/cluster/all-hosts.ts';
 import { leaveOutEmptied } from '../install/cluster/emptied.ts';
 import { checkHosts } from '../install/cluster/hosts-away.ts';
 import * as phase from '../install/cluster/phases.ts';
-import { wishesOf, withVersions } from '../install/cluster/planning.ts';
+import { desiredHostsOf, withVersions } from '../install/cluster/planning.ts';
 import {
   type ClusterStep,
   type ClusterWork,
@@ -151,7 +151,7 @@ async function fenceNodes(rollout: Rollout, order: ReseedOrder, leftOut: readonl
   const { parts, cluster, claim, run, log, hosts } = rollout;
   const ran = new Map([
     ...hosts.map(
-      ({ wish: { member }, looked }) => [member, looked.observed.services.get(member.nodeId)?.isRunning] as const,
+      ({ desired: { member }, looked }) => [member, looked.observed.services.get(member.nodeId)?.isRunning] as const,
     ),
     ...leftOut.map(
       (member) => [member, parts.nodes.observations.node(member.nodeId)?.service.state === 'running'] as const,
@@ -226,12 +226,12 @@ async function aim(rollout: Rollout, order: ReseedOrder, { nodeIds, isComplete, 
     .filter(({ nodeId, isLeaving }) => nodeIds?.includes(nodeId) ?? !isLeaving)
     .toSorted((one, other) => one.memberSlot - other.memberSlot)
     .map((member) => ({ ...member, ...asFounder, former: undefined }));
-  const wishes = await wishesOf(rollout.parts, cluster, members);
+  const desiredHosts = await desiredHostsOf(rollout.parts, cluster, members);
   const aimed = (some: Rollout['hosts']) =>
     some.filter((one) => {
-      const wish = wishes.find(({ member }) => member.nodeId === one.wish.member.nodeId);
-      if (wish) one.aimAt({ ...wish, moved: [] });
-      return wish !== undefined;
+      const desired = desiredHosts.find(({ member }) => member.nodeId === one.desired.member.nodeId);
+      if (desired) one.aimAt({ ...desired, moved: [] });
+      return desired !== undefined;
     });
   rollout.hosts = aimed(rollout.hosts);
   rollout.away = aimed(rollout.away);

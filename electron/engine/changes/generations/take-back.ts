@@ -5,7 +5,7 @@ import type { StepResult } from '../../state/operations/operations.ts';
 import type { ReseedOrder, StoredMember } from '../../state/store/records.ts';
 import { reachNode } from '../data-folders/read-folder.ts';
 import { allHosts } from '../install/cluster/all-hosts.ts';
-import { wishesOf } from '../install/cluster/planning.ts';
+import { desiredHostsOf } from '../install/cluster/planning.ts';
 import type { ClusterStep, ClusterWork } from '../install/cluster/rollout.ts';
 import { HostApply, stepName } from '../install/host/host-apply.ts';
 import { runOnNode, takeBackData } from './fence.ts';
@@ -111,6 +111,6 @@ async function putBack({ parts, cluster, claim, log }: ClusterWork, order: Resee
 }
 
 async function start({ parts, cluster: { clusterId }, claim, log }: ClusterWork, member: StoredMember): Promise<void> {
-  const [wish] = await wishesOf(parts, parts.store.cluster(clusterId), [member]);
-  if (wish) await new HostApply(parts, wish, { run: claim.run, log, fence: claim.fence }).startAsItIs();
+  const [desired] = await desiredHostsOf(parts, parts.store.cluster(clusterId), [member]);
+  if (desired) await new HostApply(parts, desired, { run: claim.run, log, fence: claim.fence }).startAsItIs();
 }

@@ -1,11 +1,11 @@
-/** Puts a host into maintenance, and ends it. A second change of the host could release the turn that the first relies on. */
+/** Puts a host into maintenance, and ends it. A second change of the host could release the lock that the first relies on. */
 import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { Hosts } from '../../hosts/registry/hosts.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 import { type Change, type Looking, type RunnerContext, type Step, type Work } from '../runner/change.ts';
-import { HostTurns, type TurnParts } from './host-turns.ts';
+import { MaintenanceLocks, type LockParts } from './maintenance-locks.ts';
 
-export type MaintenanceParts = RunnerContext & TurnParts & { readonly hosts: Hosts };
+export type MaintenanceParts = RunnerContext & LockParts & { readonly hosts: Hosts };
 
 interface Order {
   readonly hostId: string;
@@ -41,7 +41,7 @@ export const enterMaintenance: Change<Order & { readonly forMs: number }, Facts,
       async run({ parts, run }) {
         await run.step(row, async (report) => {
           const waiting = { waitMs, report, signal: run.signal };
-          const isNew = await new HostTurns(parts, members).take({ forMs, allowsDegraded: true }, waiting);
+          const isNew = await new MaintenanceLocks(parts, members).take({ forMs, allowsDegraded: true }, waiting);
           const detail = isNew ? null : 'it was in maintenance already, and a later deadline stays';
           return { state: 'succeeded', detail };
         });
@@ -66,7 +66,11 @@ export const endMaintenance: Change<Order & { readonly isForced: boolean }, Fact
       rows: [row],
       run: ({ parts, run }) =>
         run.step(row, async (report) => {
-          wasHeld = await new HostTurns(parts, members).release(isForced, { waitMs, report, signal: run.signal });
+          wasHeld = await new MaintenanceLocks(parts, members).release(isForced, {
+            waitMs,
+            report,
+            signal: run.signal,
+          });
           return { state: wasHeld ? 'succeeded' : 'unchanged', detail: null };
         }),
     };

@@ -8,11 +8,11 @@ import { type Identity, isSameInstallation } from '../../state/computer/identity
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 import { follow, memberOf } from '../runner/follow.ts';
-import { HostTurns, type TurnParts } from './host-turns.ts';
+import { MaintenanceLocks, type LockParts } from './maintenance-locks.ts';
 import type { RebootHost } from './reboot.ts';
 import { rebootOnce, runCommand } from './reboot-scripts.ts';
 
-export interface RebootHostParts extends TurnParts {
+export interface RebootHostParts extends LockParts {
   readonly hosts: Hosts;
   readonly port: HostPort;
   readonly agents: Agents;
@@ -78,8 +78,8 @@ export class SshRebootHost implements RebootHost {
     }
   }
 
-  async turns(): Promise<HostTurns> {
-    return new HostTurns(this.#parts, await this.#members());
+  async locks(): Promise<MaintenanceLocks> {
+    return new MaintenanceLocks(this.#parts, await this.#members());
   }
 
   async run(command: string, timeoutMs: number): Promise<void> {

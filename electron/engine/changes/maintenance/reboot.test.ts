@@ -39,7 +39,7 @@ function fleet(second: Partial<Identity> & { isOfLab?: boolean; isInMaintenance?
       check: async () => {
         if (state.fails(`check ${name}`)) throw new Error('check failed');
       },
-      turns: async () => ({ take: () => act('take'), release: () => act('release') }),
+      locks: async () => ({ take: () => act('take'), release: () => act('release') }),
       run: async () => void (await act('run')),
       reboot: async () => {
         await act('reboot');
@@ -102,7 +102,7 @@ test.each(['take b', 'run b', 'reboot b', 'release b'])(
   },
 );
 
-test('a host that does not boot keeps the turn', async () => {
+test('a host that does not boot keeps the lock', async () => {
   const { state, reboot } = fleet();
   state.boots = false;
   await expect(reboot()).rejects.toMatchObject({ failure: { kind: 'notBooted' } });

@@ -6,7 +6,7 @@ import { FailureError, failureOf, isAbort } from '../../state/failures/failure.t
 import type { UnfinishedChange } from '../../state/store/records.ts';
 import { sha256 } from '../install/host/look.ts';
 import { type Change, type Looking, type RunnerContext, type Step, type Work } from '../runner/change.ts';
-import type { HostTurns, Waiting } from './host-turns.ts';
+import type { MaintenanceLocks, Waiting } from './maintenance-locks.ts';
 
 export interface RebootHost {
   readonly hostId: string;
@@ -17,8 +17,8 @@ export interface RebootHost {
   identify(): Promise<Identity>;
   /** Throws unless Synod has root there and can bring the nodes back. */
   check(): Promise<void>;
-  /** The turns of all nodes that go down with it. */
-  turns(): Promise<Pick<HostTurns, 'take' | 'release'>>;
+  /** The locks of all nodes that go down with it. */
+  locks(): Promise<Pick<MaintenanceLocks, 'take' | 'release'>>;
   run(command: string, timeoutMs: number): Promise<void>;
   /** Does nothing unless the host still has this boot id. */
   reboot(bootId: string): Promise<void>;
@@ -58,7 +58,7 @@ export const reboot: Change<RebootRequest, { hosts: HostFacts[]; before: Progres
   }),
   plan(order, { hosts, before }) {
     const done = hosts.filter(({ hostId }) => before[hostId]?.isDone);
-    // The others would wait in vain for a host that has the turn.
+    // The others would wait in vain for a host that has the lock.
     const rank = (host: HostFacts) => 2 * Number(host.hostId in before) + Number(host.isInMaintenance);
     const left = hosts.filter((host) => !done.includes(host)).sort((a, b) => rank(b) - rank(a));
     const progress = { ...before };
@@ -119,7 +119,7 @@ function rebootOf(of: HostFacts, order: RebootRequest, progress: Progress): Rebo
   const step = stepsOn(of, order);
   const begun = progress[of.hostId];
   let bootId = begun?.bootId ?? '';
-  const takeTurn = async (on: OnHost) => void (await (await on.host.turns()).take({ forMs, allowsDegraded }, on));
+  const takeLock = async (on: OnHost) => void (await (await on.host.locks()).take({ forMs, allowsDegraded }, on));
   const runCommand = async ({ host }: OnHost, text: string) => {
     await host.run(text, forMs);
     return text;
@@ -131,7 +131,7 @@ function rebootOf(of: HostFacts, order: RebootRequest, progress: Progress): Rebo
   });
   const preparation = [
     step('Enter maintenance', async (on) => {
-      await takeTurn(on);
+      await takeLock(on);
       bootId = bootIdOf(on, await on.host.identify());
     }),
     ...(command === null ? [] : [step('Run the command', (on) => runCommand(on, command))]),
@@ -144,14 +144,14 @@ function rebootOf(of: HostFacts, order: RebootRequest, progress: Progress): Rebo
       // A node may have been stopped since the earlier run.
       if (begun !== undefined) await on.host.check();
       // The cluster may have lost a node while the command ran.
-      await takeTurn(on);
+      await takeLock(on);
       await on.host.reboot(bootId);
       await awaitHost(on, bootId);
       return 'it has booted';
     }),
     step('Catch up', async (on) => {
       await on.host.startNodes();
-      await (await on.host.turns()).release(false, on);
+      await (await on.host.locks()).release(false, on);
     }),
     note('Note that the host is done', true),
   ];

@@ -7,7 +7,7 @@ import type { ClusterStep, ClusterWork } from '../install/cluster/rollout.ts';
 import { stepName } from '../install/host/host-apply.ts';
 import { lookAtHost, placeOf } from '../install/host/look.ts';
 import { probeDisks } from './disk-probe.ts';
-import { newcomerWish } from './newcomer.ts';
+import { desiredNewcomer } from './newcomer.ts';
 import type { NamedHost } from './work.ts';
 
 const DISK_ANSWERS_WITHIN_SECONDS = 15;
@@ -30,7 +30,7 @@ export function checkInPlace(host: NamedHost, leaving: StoredMember, coming: () 
 async function refuseUnfit(work: ClusterWork, leaving: StoredMember, coming: StoredMember): Promise<void> {
   const { parts, cluster, run, log } = work;
   const { signal } = run;
-  const wish = await newcomerWish(work, coming);
+  const desired = await desiredNewcomer(work, coming);
   const gathered = await parts.hosts.gather(coming.hostId, signal, { again: true });
   const { stateDir, dataDir } = placeOf(cluster, gathered.facts.home).node(leaving.nodeId);
   const folders = { old: leaving.dataFolder ?? stateDir, new: coming.dataFolder ?? stateDir };
@@ -38,7 +38,7 @@ async function refuseUnfit(work: ClusterWork, leaving: StoredMember, coming: Sto
   const { hanging, isNewWritable, freedBytes } = await parts.port.run(
     probeDisks,
     { folders, oldDataDir, withinSeconds: DISK_ANSWERS_WITHIN_SECONDS },
-    { login: loginFor(cluster, wish.host), signal, log, what: 'test the data disks' },
+    { login: loginFor(cluster, desired.host), signal, log, what: 'test the data disks' },
   );
   if (hanging !== null)
     throw new FailureError({
@@ -50,7 +50,11 @@ async function refuseUnfit(work: ClusterWork, leaving: StoredMember, coming: Sto
           : 'Choose a folder on another disk, or repair this one (see `dmesg`), then run this again.',
     });
   const ports = mayListen(work, leaving) ? portsOf(leaving, cluster) : [];
-  const { obstacle } = await lookAtHost(parts, { ...wish, freed: { ports, bytes: freedBytes } }, { gathered, signal });
+  const { obstacle } = await lookAtHost(
+    parts,
+    { ...desired, freed: { ports, bytes: freedBytes } },
+    { gathered, signal },
+  );
   if (obstacle) throw new FailureError(beforeChanges(obstacle));
   if (!isNewWritable)
     throw new FailureError({

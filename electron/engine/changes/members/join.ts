@@ -13,7 +13,7 @@ import { handedOn } from '../runner/change.ts';
 import { headNow } from '../runner/follow.ts';
 import { enlist } from './enlist.ts';
 import { comingIn, type MembersFacts } from './facts.ts';
-import { newcomerOf, newcomerWish } from './newcomer.ts';
+import { newcomerOf, desiredNewcomer } from './newcomer.ts';
 import { memberIn, reconfigure } from './reconfigure.ts';
 import { putMember } from './work.ts';
 
@@ -101,7 +101,7 @@ export function joining(facts: MembersFacts): Joining {
 async function checked(work: ClusterWork, member: StoredMember): Promise<HostApply> {
   const { parts, claim, run, log } = work;
   const at = { run, log, fence: claim.fence, isMidway: claim.isTaken };
-  const apply = new HostApply(parts, await newcomerWish(work, member), at);
+  const apply = new HostApply(parts, await desiredNewcomer(work, member), at);
   await apply.check();
   await capture(parts, [apply]);
   return apply;

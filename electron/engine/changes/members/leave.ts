@@ -17,7 +17,7 @@ import { asSentence } from '../../state/failures/pure/wording.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
 import { heirOf, runFailover } from '../actions/hand-over.ts';
 import { standDown } from '../generations/stand-down.ts';
-import { goneWish, prove } from '../install/cluster/removal.ts';
+import { desiredRemoval, prove } from '../install/cluster/removal.ts';
 import { type ClusterStep, type ClusterWork, rowsOn, WHOLE } from '../install/cluster/rollout.ts';
 import { HostApply, hostStepsOf } from '../install/host/host-apply.ts';
 import { handedOn } from '../runner/change.ts';
@@ -118,7 +118,7 @@ async function remove(work: ClusterWork, member: StoredMember): Promise<void> {
   });
 }
 
-/** It takes no turn: the node stops only once it is no voter, and the leader refuses a removal that costs the quorum. */
+/** It takes no lock: the node stops only once it is no voter, and the leader refuses a removal that costs the quorum. */
 async function checkConsent({ parts, run, consent }: ClusterWork, member: StoredMember) {
   if (consent === undefined) return;
   const { clusterId } = consent;
@@ -190,8 +190,8 @@ export function removeAgain(cluster: StoredCluster, member: StoredMember): Advic
 /** Removes the node's files. Returns one sentence that proves it, or "". Throws FailureError `notCleaned`. */
 async function takeOff(work: ClusterWork, member: StoredMember): Promise<string> {
   const { parts, claim, run, log, cluster } = work;
-  const wish = goneWish(parts, clusterNow(work), member);
-  const apply = new HostApply(parts, wish, { run, log, fence: claim.fenceOfLeaving, isMidway: true });
+  const desired = desiredRemoval(parts, clusterNow(work), member);
+  const apply = new HostApply(parts, desired, { run, log, fence: claim.fenceOfLeaving, isMidway: true });
   try {
     await apply.check();
     await apply.remove();
@@ -201,7 +201,7 @@ async function takeOff(work: ClusterWork, member: StoredMember): Promise<string>
   } catch (error) {
     if (run.signal.aborted) throw error;
     const failure = failureOf(error);
-    const { hostId, name } = wish.host;
+    const { hostId, name } = desired.host;
     const otherwise = parts.hosts.isReachable(hostId) ? [] : [wayToForget(name)];
     throw new FailureError(
       {

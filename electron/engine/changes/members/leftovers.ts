@@ -15,7 +15,7 @@ import type { ClusterContext } from '../install/host/context.ts';
 import { followWork } from '../runner/work-watch.ts';
 import { sayFolder } from './consequences.ts';
 import { clean, leave } from './leave.ts';
-import { asOnHost, finishMove, undoMove, wishOf } from './move-folders.ts';
+import { asOnHost, finishMove, undoMove, desiredHostOf } from './move-folders.ts';
 import { putMember } from './work.ts';
 
 /** Stores what is no longer wanted: these nodes and the settings that were not applied, or the replacement of certificates. */
@@ -93,11 +93,11 @@ export const putMovedDataBack: RolloutStep = {
   title: 'Put half moved data back',
   risk: 'touchesData',
   async run(work) {
-    for (const one of work.hosts.filter(({ wish }) => wish.member.moving?.isCopied === false)) {
-      const member = await asOnHost(work, one.wish.member);
+    for (const one of work.hosts.filter(({ desired }) => desired.member.moving?.isCopied === false)) {
+      const member = await asOnHost(work, one.desired.member);
       if (member.moving?.isCopied) {
         putMember(work, member);
-        one.aimAt(await wishOf(work, member));
+        one.aimAt(await desiredHostOf(work, member));
       } else await undoMove(work, member);
       await one.lookAgain();
     }

@@ -5,12 +5,12 @@ import { loginFor } from '../../hosts/port/host-port.ts';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { dataFoldersOf, type StoredMember } from '../../state/store/records.ts';
-import { wishesOf } from '../install/cluster/planning.ts';
+import { desiredHostsOf } from '../install/cluster/planning.ts';
 import type { ClusterWork } from '../install/cluster/rollout.ts';
 import { takeCapture } from '../install/host/capture.ts';
 import { closedFolder, closedFolderFinding } from '../install/host/closed-folder.ts';
 import { stepName } from '../install/host/host-apply.ts';
-import type { HostWish } from '../install/host/host-wish.ts';
+import type { DesiredHost } from '../install/host/desired-host.ts';
 import { placeOf } from '../install/host/look.ts';
 import { dataDirOf } from '../install/plan/desired.ts';
 import {
@@ -94,11 +94,11 @@ function foldersOf(place: HostPlace, member: StoredMember, { from, to }: Move['m
 }
 
 /** As the store has the member now. */
-export async function wishOf(work: ClusterWork, { nodeId, clusterId }: StoredMember): Promise<HostWish> {
-  const wishes = await wishesOf(work.parts, clusterNow(work), work.parts.store.listMembers(clusterId));
-  const wish = wishes.find(({ member }) => member.nodeId === nodeId);
-  if (wish === undefined) throw new Error(`${nodeId} is no member`);
-  return wish;
+export async function desiredHostOf(work: ClusterWork, { nodeId, clusterId }: StoredMember): Promise<DesiredHost> {
+  const desiredHosts = await desiredHostsOf(work.parts, clusterNow(work), work.parts.store.listMembers(clusterId));
+  const desired = desiredHosts.find(({ member }) => member.nodeId === nodeId);
+  if (desired === undefined) throw new Error(`${nodeId} is no member`);
+  return desired;
 }
 
 /** The node must work with the new folder. Throws FailureError. */

@@ -23,7 +23,7 @@ import { midway } from '../runner/outcomes.ts';
 import { checkStop } from '../runner/stop-voter.ts';
 import { type MembersFacts, presentIn } from './facts.ts';
 import { handOver } from './leave.ts';
-import { checkMove, copyData, finishMove, MOVE_STEPS, type Move, wishOf } from './move-folders.ts';
+import { checkMove, copyData, finishMove, MOVE_STEPS, type Move, desiredHostOf } from './move-folders.ts';
 import { remedyFor } from './sequences.ts';
 import { checkServing, putMember, type Sequence } from './work.ts';
 
@@ -163,14 +163,14 @@ async function startOnCopy(work: ClusterWork, member: StoredMember, { wasDown }:
   const { parts, claim, run, log } = work;
   const { nodes } = parts;
   const { clusterId, nodeId } = member;
-  const wish = await wishOf(work, member);
-  const apply = new HostApply(parts, wish, { run, log, fence: claim.fence });
+  const desired = await desiredHostOf(work, member);
+  const apply = new HostApply(parts, desired, { run, log, fence: claim.fence });
   await apply.check();
   await apply.put();
   const head = headNow(nodes.status(clusterId));
   await apply.start();
   await apply.verify();
-  await run.step(stepName(wish.host, CATCH_UP), async (report) => {
+  await run.step(stepName(desired.host, CATCH_UP), async (report) => {
     // A cluster without a quorum may get one by the move, for example if the node's disk was full.
     const untilUnixMs = nodes.clock() + limitMs.election;
     let lacksQuorum = false;

@@ -9,10 +9,10 @@ import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import { newId } from '../../state/store/ids.ts';
 import { loggedOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import { otherPlace, unsignableNodes, wishesOf } from '../install/cluster/planning.ts';
+import { otherPlace, unsignableNodes, desiredHostsOf } from '../install/cluster/planning.ts';
 import type { ClusterWork } from '../install/cluster/rollout.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import type { HostWish } from '../install/host/host-wish.ts';
+import type { DesiredHost } from '../install/host/desired-host.ts';
 import { plannedHost } from '../install/host/planned-host.ts';
 import { isSamePlace, type PlannedHost, planCluster } from '../install/plan/cluster-plan.ts';
 import { unfinishedChange } from '../runner/conflicts.ts';
@@ -76,15 +76,15 @@ export function refuseTakenSlot({ name }: StoredCluster, stored: readonly Stored
   throw unfinishedChange(advice(text, { kind: 'removeNode', cluster: name, node }));
 }
 
-export async function newcomerWish(work: ClusterWork, member: StoredMember): Promise<HostWish> {
+export async function desiredNewcomer(work: ClusterWork, member: StoredMember): Promise<DesiredHost> {
   const { store } = work.parts;
   const cluster = clusterNow(work);
   const others = store.listMembers(cluster.clusterId).filter((one) => one.nodeId !== member.nodeId);
   // Same as it will be stored: each node's configuration file contains the cluster's first members.
   const founders = cluster.founders.length > 0 ? cluster.founders : others.map(loggedOf);
-  const [wish] = await wishesOf(work.parts, { ...cluster, founders }, [member]);
-  if (wish === undefined) throw new Error('one member gives one wish');
-  return { ...wish, isNewcomer: true, staysStopped: false };
+  const [desired] = await desiredHostsOf(work.parts, { ...cluster, founders }, [member]);
+  if (desired === undefined) throw new Error('one member gives one desired host');
+  return { ...desired, isNewcomer: true, staysStopped: false };
 }
 
 function portsFor(present: StoredMember, change: Coming): Pick<StoredMember, 'peerPort' | 'clientPort'> {

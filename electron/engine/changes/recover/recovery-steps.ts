@@ -257,6 +257,6 @@ function outcomeOf(rollout: Rollout, kept: string): string {
       : ` ${listed(unreached.map((member) => member.name))} could not be stopped: keep clients away from there until the status says "stopped for good".`;
   if (isSmall) run.recommend([{ kind: 'addNode', cluster: name }]);
   const margin = isSmall ? ' It tolerates no failure until you add nodes.' : '';
-  const nodes = listed(hosts.map(({ wish }) => wish.member.name));
-  return `${name} serves again on ${nodes}, ${sayKeptAccess(hosts.map(({ wish }) => wish))}${kept}${margin}${former}${sayHostsLeftOut(rollout)}`;
+  const nodes = listed(hosts.map(({ desired }) => desired.member.name));
+  return `${name} serves again on ${nodes}, ${sayKeptAccess(hosts.map(({ desired }) => desired))}${kept}${margin}${former}${sayHostsLeftOut(rollout)}`;
 }

@@ -1,6 +1,6 @@
 /** Recovers a cluster from a lost majority, with the nodes and disks that are left. */
 import { listed } from '../../../../cluster-node/contract/wording.ts';
-import type { RecoveryOrder, RecoveryPreview, RecoveryWish } from '../../../contract/recovery.ts';
+import type { RecoveryOrder, RecoveryPreview, RecoveryChoice } from '../../../contract/recovery.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { asNextStep } from '../../state/failures/pure/advice.ts';
@@ -20,7 +20,7 @@ import { type Verdict, verdictOf } from './verdict.ts';
 
 type Agreed = Pick<RecoveryOrder, 'survivors' | 'acceptLoss'>;
 
-interface Order extends RecoveryWish {
+interface Order extends RecoveryChoice {
   /** Missing: a preview. */
   readonly agreed?: Agreed;
   /** Ends the reading for a preview. */
@@ -82,9 +82,9 @@ export const recovery: Change<Order, RecoveryFacts, ProvisioningParts> = {
 
 export function previewOf(facts: RecoveryFacts): RecoveryPreview {
   const { continues, nodes, refusals, losesAll } = verdictOf(facts);
-  const wish = { clusterId: facts.cluster.clusterId, without: [...facts.without] };
+  const order = { clusterId: facts.cluster.clusterId, without: [...facts.without] };
   return {
-    ...previewOfPlan(recovery.plan(wish, facts)),
+    ...previewOfPlan(recovery.plan(order, facts)),
     nodes,
     account: continues || refusals.length > 0 ? null : accountOf(facts),
     losesAll,

@@ -163,9 +163,9 @@ export async function makeSeed(rollout: Rollout, source: Source, bump: number): 
 
 function refuseOthersLeft({ parts, cluster, hosts, away }: Rollout, accepted: RestoreConsent): void {
   const { voters, quorumSize } = parts.nodes.status(cluster.clusterId);
-  const stopped = hosts.map(({ wish }) => wish.member.memberSlot);
+  const stopped = hosts.map(({ desired }) => desired.member.memberSlot);
   const change = whoKeepsOldData(accepted, {
-    away: away.map(({ wish }) => wish.host.name),
+    away: away.map(({ desired }) => desired.host.name),
     stopped,
     voters,
     quorumSize,

@@ -1,6 +1,6 @@
 /**
- * The one way of a planned stop, restart or kill: check the consent again, take the cluster's turn, stop, release the
- * turn. The engine's observations are always a little old, so the nodes have the last word: they grant the turn only
+ * The one way of a planned stop, restart or kill: check the consent again, take the maintenance lock, stop, release the
+ * lock. The engine's observations are always a little old, so the nodes have the last word: they grant the lock only
  * while the other voters are a quorum, and to one node at a time.
  */
 import { STOP_TURN_MS, TURN_CALL_MS, type TurnRefusal } from '../../../../cluster-node/contract/maintenance.ts';
@@ -9,7 +9,7 @@ import { type ClusterStatus, hostOf } from '../../monitoring/status/cluster-stat
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { limitMs } from '../../state/failures/limits.ts';
-import { askForTurn } from './ask-for-turn.ts';
+import { askForLock } from './ask-for-lock.ts';
 import { needsEveryVoter } from './consent.ts';
 import { follow, memberOf } from './follow.ts';
 import {
@@ -24,7 +24,7 @@ import { followWork, WorkWatch } from './work-watch.ts';
 
 export type Stopping = PlannedStop & { readonly signal: AbortSignal };
 
-/** Outlasts the turn of a console that was killed. */
+/** Outlasts the lock of a console that was killed. */
 const FREE_WITHIN_MS = STOP_TURN_MS + 5000;
 const ASK_AGAIN_MS = 250;
 const LATE_ANSWERS = 3;
@@ -52,7 +52,7 @@ export async function checkStop(port: NodePort, stop: Stopping): Promise<Cluster
   return status;
 }
 
-/** Returns the id of the turn to release afterwards, if there is one. */
+/** Returns the id of the lock to release afterwards, if there is one. */
 async function admit(port: NodePort, stop: Stopping): Promise<string | undefined> {
   const { nodeId, consent, signal } = stop;
   const { clusterId } = consent;
@@ -63,7 +63,7 @@ async function admit(port: NodePort, stop: Stopping): Promise<string | undefined
     const { standing, memberSlot } = memberOf(status, nodeId);
     if (standing !== 'voter' || needsEveryVoter(status) || staysWithoutQuorum(status)) return undefined;
     if (consent.outage && !canSpare(status, nodeId)) return undefined;
-    if (!hasTurns(status)) return checkOnNews(port, stop);
+    if (!grantsLocks(status)) return checkOnNews(port, stop);
     const askedAtUnixMs = port.clock();
     const result = await ask(status, nodeId, (asked) =>
       port.agents.call(asked.hostId, 'takeTurn', {
@@ -76,7 +76,7 @@ async function admit(port: NodePort, stop: Stopping): Promise<string | undefined
     if (result.kind === 'done') {
       // A console that was suspended meanwhile may no longer have it.
       const isLate = port.clock() - askedAtUnixMs > STOP_TURN_MS / 2 && !consent.outage;
-      // A node in maintenance keeps its turn.
+      // A node in maintenance keeps its lock.
       if (!isLate) return result.isChanged ? result.turnId : undefined;
       if (++lateAnswers < LATE_ANSWERS) continue;
       throw refusedByNodes(stop, status, { kind: 'noAnswer', reason: 'Their answers take too long to rely on.' });
@@ -97,8 +97,8 @@ async function admit(port: NodePort, stop: Stopping): Promise<string | undefined
   }
 }
 
-/** Nodes of earlier releases would take the turn of a stop for maintenance, or not answer at all. */
-function hasTurns({ members }: ClusterStatus): boolean {
+/** Nodes of earlier releases would take the lock of a stop for maintenance, or not answer at all. */
+function grantsLocks({ members }: ClusterStatus): boolean {
   return members.every(({ sample }) => sample === null || sample.guardsStops === true);
 }
 
@@ -113,7 +113,7 @@ async function checkOnNews(port: NodePort, stop: Stopping): Promise<undefined> {
   await checkStop(port, stop);
 }
 
-/** If this fails, the turn ends by itself. */
+/** If this fails, the lock ends by itself. */
 async function release(port: NodePort, { nodeId, consent }: Stopping, turnId: string): Promise<void> {
   await ask(port.status(consent.clusterId), nodeId, (asked) =>
     port.agents.call(asked.hostId, 'releaseTurn', { ...about(asked, nodeId), isForced: true, turnId }),
@@ -121,9 +121,9 @@ async function release(port: NodePort, { nodeId, consent }: Stopping, turnId: st
 }
 
 /** A node that does not answer would only let the call time out. */
-function ask(status: ClusterStatus, nodeId: string, call: Parameters<typeof askForTurn>[1]) {
+function ask(status: ClusterStatus, nodeId: string, call: Parameters<typeof askForLock>[1]) {
   const members = status.members.filter(({ alive }) => alive);
-  return askForTurn({ ...status, members }, call, (one) => one.nodeId !== nodeId);
+  return askForLock({ ...status, members }, call, (one) => one.nodeId !== nodeId);
 }
 
 function about(asked: MemberStatus, forNodeId: string) {

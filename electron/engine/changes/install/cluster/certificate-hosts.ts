@@ -15,7 +15,7 @@ import { sha256 } from '../host/look.ts';
 import { certificateResources } from '../plan/desired.ts';
 import { allHosts } from './all-hosts.ts';
 import { deliverFiles, type Loading, type NodeOnHost, onEachHost, type Recipients } from './node-files.ts';
-import { restartInTurn } from './rolling.ts';
+import { restartOneByOne } from './rolling.ts';
 import type { ClusterStep, ClusterWork } from './rollout.ts';
 
 /** What a node reports once it uses these files. */
@@ -165,8 +165,8 @@ async function restartAll(work: ClusterWork, nodes: readonly NodeOnHost[], { sta
   const restart = async (one: NodeOnHost) =>
     void (await step({ ...stepName(one.host, 'Restart node'), verb: 'restart' }, () => ask(work, one, 'restart')));
   if (isExpired || isServing(parts.nodes.status(clusterId)) === false) return allHosts(nodes, restart);
-  const turns = nodes.map((one) => ({ ...one, restart: () => restart(one), goBack: () => Promise.resolve(null) }));
-  await restartInTurn(parts.nodes, { clusterId, turns, consent }, { ...run, step });
+  const restarts = nodes.map((one) => ({ ...one, restart: () => restart(one), goBack: () => Promise.resolve(null) }));
+  await restartOneByOne(parts.nodes, { clusterId, nodes: restarts, consent }, { ...run, step });
 }
 
 async function ask(work: ClusterWork, { member, host }: NodeOnHost, call: 'start' | 'restart'): Promise<StepResult> {

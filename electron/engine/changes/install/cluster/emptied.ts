@@ -25,17 +25,17 @@ export const leaveOutEmptied: RolloutStep = {
   run(rollout) {
     const { cluster, hosts, away } = rollout;
     const emptied = emptiedMembers(cluster, membersIn(rollout));
-    rollout.emptied = hosts.filter(({ wish }) => emptied.some(({ nodeId }) => nodeId === wish.member.nodeId));
+    rollout.emptied = hosts.filter(({ desired }) => emptied.some(({ nodeId }) => nodeId === desired.member.nodeId));
     rollout.hosts = hosts.filter((one) => !rollout.emptied.includes(one));
     if (isMajority(rollout.hosts.length, hosts.length + away.length)) return;
-    const silent = away.map(({ wish }) => wish.host.name);
+    const silent = away.map(({ desired }) => desired.host.name);
     const first = `Bring back ${listed(silent)} first if you can: the only copy of some writes may be there.`;
     const check = silent.length === 0 ? [] : [advice(first, { kind: 'checkHosts', hosts: silent })];
     throw refusedBy(objections([sayEmptied(cluster.name, emptied, 'recover'), ...check], []));
   },
 };
 
-export function memberOn({ wish: { member, host } }: HostApply) {
+export function memberOn({ desired: { member, host } }: HostApply) {
   return { ...member, host: host.name };
 }
 

@@ -5,12 +5,12 @@ import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { type FailureFacts, failureOf } from '../../../state/failures/failure.ts';
 import { type Advice, failureAsAdvice } from '../../../state/failures/pure/advice.ts';
 import type { ClusterContext } from '../host/context.ts';
-import type { HostWish } from '../host/host-wish.ts';
+import type { DesiredHost } from '../host/desired-host.ts';
 import { type LookedHost, lookAtHost } from '../host/look.ts';
 import { hasStoppedWriting } from './some-hosts.ts';
 
 /** Advice for a host that does not answer and may never return, if the cluster works without it. */
-export function wayWithoutHost({ hosts, nodes }: ClusterContext, { cluster, member, host }: HostWish): Advice[] {
+export function wayWithoutHost({ hosts, nodes }: ClusterContext, { cluster, member, host }: DesiredHost): Advice[] {
   if (hosts.isReachable(host.hostId) || isServing(nodes.status(cluster.clusterId)) !== true) return [];
   return [wayWithout({ cluster: cluster.name, node: member.name, host: host.name })];
 }
@@ -21,10 +21,10 @@ export function wayWithoutHost({ hosts, nodes }: ClusterContext, { cluster, memb
  */
 export async function leftForLater(
   { hosts, nodes }: ClusterContext,
-  looked: readonly { wish: HostWish; found: LookedHost | null }[],
-): Promise<HostWish[]> {
-  const away = looked.flatMap(({ wish, found }) =>
-    found === null && !hosts.isReachable(wish.host.hostId) ? [wish] : [],
+  looked: readonly { desired: DesiredHost; found: LookedHost | null }[],
+): Promise<DesiredHost[]> {
+  const away = looked.flatMap(({ desired, found }) =>
+    found === null && !hosts.isReachable(desired.host.hostId) ? [desired] : [],
   );
   const [first] = away;
   if (first === undefined || !isMajority(looked.length - away.length, looked.length)) return [];
@@ -34,16 +34,16 @@ export async function leftForLater(
 /** `isStale`: the host's facts are not recent. */
 export async function lookOrRefuse(
   parts: ClusterContext,
-  wish: HostWish,
+  desired: DesiredHost,
   isStale: boolean,
-): Promise<{ wish: HostWish; found: LookedHost | null; refusal: Advice | null }> {
+): Promise<{ desired: DesiredHost; found: LookedHost | null; refusal: Advice | null }> {
   const { hosts } = parts;
   try {
-    const gathered = (isStale ? null : hosts.gathered(wish.host.hostId)) ?? undefined;
-    const found = await lookAtHost(parts, wish, { gathered });
-    return { wish, found, refusal: found.obstacle && sayRefusal(wish.host.name, found.obstacle) };
+    const gathered = (isStale ? null : hosts.gathered(desired.host.hostId)) ?? undefined;
+    const found = await lookAtHost(parts, desired, { gathered });
+    return { desired, found, refusal: found.obstacle && sayRefusal(desired.host.name, found.obstacle) };
   } catch (error) {
-    return { wish, found: null, refusal: sayRefusal(wish.host.name, failureOf(error)) };
+    return { desired, found: null, refusal: sayRefusal(desired.host.name, failureOf(error)) };
   }
 }
 

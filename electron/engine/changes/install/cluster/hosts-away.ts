@@ -7,7 +7,7 @@ import { wayWithoutQuorum } from '../../../monitoring/status/lost-quorum.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep, nextStepOf } from '../../../state/failures/pure/advice.ts';
 import type { HostApply } from '../host/host-apply.ts';
-import type { HostWish } from '../host/host-wish.ts';
+import type { DesiredHost } from '../host/desired-host.ts';
 import { allHosts } from './all-hosts.ts';
 import { type Rollout, type RolloutStep } from './rollout.ts';
 import { hasStoppedWriting } from './some-hosts.ts';
@@ -24,18 +24,18 @@ export const checkHosts = (needs: 'all' | 'allToBegin' | 'allWhileServing' | 'ma
     const away = new Map<HostApply, unknown>();
     await allHosts(hosts, async (one) => {
       await one.check().catch((error: unknown) => {
-        if (needs === 'all' || parts.hosts.isReachable(one.wish.host.hostId)) throw error;
+        if (needs === 'all' || parts.hosts.isReachable(one.desired.host.hostId)) throw error;
         away.set(one, error);
       });
     });
     const [first] = away;
     if (first === undefined) return;
-    const [{ wish }, error] = first;
+    const [{ desired }, error] = first;
     const status = () => parts.nodes.status(cluster.clusterId);
     if (!isMajority(hosts.length - away.size, hosts.length)) throw orElse(error, wayWithoutQuorum(status()));
-    if (needs === 'allToBegin') throw orElse(error, wayAround(wish, false));
+    if (needs === 'allToBegin') throw orElse(error, wayAround(desired, false));
     if (needs !== 'majority' && !(await hasStoppedWriting(parts.nodes, cluster.clusterId, run.signal)))
-      throw orElse(error, wayAround(wish, isServing(status()) === true));
+      throw orElse(error, wayAround(desired, isServing(status()) === true));
     rollout.hosts = hosts.filter((one) => !away.has(one));
     rollout.away = [...away.keys()];
   },
@@ -51,7 +51,7 @@ export const reportHostsAway = (failure: (rollout: Rollout) => FailureError): Ro
   },
 });
 
-function wayAround({ cluster, member, host }: HostWish, isServed: boolean): Advice {
+function wayAround({ cluster, member, host }: DesiredHost, isServed: boolean): Advice {
   return isServed
     ? wayWithout({ cluster: cluster.name, node: member.name, host: host.name })
     : advice(
@@ -68,12 +68,12 @@ function orElse(error: unknown, way: Advice | null): unknown {
 }
 
 export function namesOf(work: readonly HostApply[]): string {
-  return listed(work.map((one) => one.wish.member.name));
+  return listed(work.map((one) => one.desired.member.name));
 }
 
 /** `held`: why nodes were not restarted with the new files. null: all reachable nodes use them. */
 export function hostsLeft({ cluster: { name }, away, stopped }: Rollout, held: string | null = null): FailureError {
-  const hosts = listed(away.map((one) => one.wish.host.name));
+  const hosts = listed(away.map((one) => one.desired.host.name));
   const does = away.length === 1 ? 'does' : 'do';
   const missing = away.length === 0 ? '' : ` ${hosts} ${does} not answer and ${does} not have it yet.`;
   const before = [
@@ -92,11 +92,11 @@ export function hostsLeft({ cluster: { name }, away, stopped }: Rollout, held: s
 }
 
 export function notRestarted({ cluster: { name }, away }: Rollout): FailureError {
-  const hosts = listed(away.map(({ wish }) => wish.host.name));
+  const hosts = listed(away.map(({ desired }) => desired.host.name));
   return new FailureError({
     kind: 'notAllRestarted',
     message: `All nodes of ${name} were restarted but ${namesOf(away)}: ${hosts} ${away.length === 1 ? 'does' : 'do'} not answer.`,
     nextStep: `Once ${hosts} ${away.length === 1 ? 'answers' : 'answer'}, restart ${namesOf(away)}.`,
-    remedies: away.map(({ wish }) => ({ kind: 'restartNode', cluster: name, node: wish.member.name })),
+    remedies: away.map(({ desired }) => ({ kind: 'restartNode', cluster: name, node: desired.member.name })),
   });
 }

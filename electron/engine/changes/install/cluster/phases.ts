@@ -11,13 +11,13 @@ import { followWork } from '../../runner/work-watch.ts';
 import { takeCapture } from '../host/capture.ts';
 import type { ClusterContext } from '../host/context.ts';
 import type { HostApply } from '../host/host-apply.ts';
-import type { HostWish } from '../host/host-wish.ts';
+import type { DesiredHost } from '../host/desired-host.ts';
 import { awaitStarts, verifyServing, waitForQuorum } from '../host/serving.ts';
 import { type PlanRecord, plannedOnHost, whatChanged } from '../plan/plan-record.ts';
 import { allHosts } from './all-hosts.ts';
 import { loadedDigestOf } from './certificate-hosts.ts';
 import { hostsLeft } from './hosts-away.ts';
-import { restartInTurn, type Turn } from './rolling.ts';
+import { restartOneByOne, type NodeRestart } from './rolling.ts';
 import { type Rollout, type RolloutStep, WHOLE } from './rollout.ts';
 import { recordUnmanaged } from './unmanaged-members.ts';
 
@@ -35,7 +35,7 @@ export const refuseStalePlan = (agreed: PlanRecord): RolloutStep => ({
   title: 'Compare with the agreed plan',
   risk: 'none',
   run({ hosts }) {
-    const now = hosts.map((one) => plannedOnHost(one.wish.host, one.looked));
+    const now = hosts.map((one) => plannedOnHost(one.desired.host, one.looked));
     if (JSON.stringify(now) === JSON.stringify(agreed.hosts)) return;
     throw new FailureError({
       kind: 'stalePlan',
@@ -52,7 +52,7 @@ export const leaveStopped: RolloutStep = {
     // A restore or recovery starts every node, and so does what finishes it.
     if (rollout.cluster.beginnings?.at(-1)?.hasServed === false) return;
     const purpose = stoppedOnPurpose(rollout.parts.store, rollout.cluster.clusterId);
-    rollout.stopped = rollout.hosts.filter((one) => one.mustStart && purpose.has(one.wish.member.nodeId));
+    rollout.stopped = rollout.hosts.filter((one) => one.mustStart && purpose.has(one.desired.member.nodeId));
     await allHosts(rollout.stopped, (one) => one.leaveStopped());
   },
 };
@@ -81,7 +81,7 @@ export const issueCertificates: RolloutStep = {
   risk: 'none',
   run({ parts, cluster, hosts }) {
     const keys = parts.keysOf(cluster.clusterId);
-    return allHosts(hosts, async (one) => one.useKeys(await keys.ofNode(one.wish.member)));
+    return allHosts(hosts, async (one) => one.useKeys(await keys.ofNode(one.desired.member)));
   },
 };
 
@@ -90,7 +90,7 @@ export const installFiles: RolloutStep = {
   risk: 'changesHost',
   async run({ parts, cluster, hosts }) {
     await allHosts(hosts, (one) => one.put());
-    await parts.keysOf(cluster.clusterId).noteInstalled(hosts.map(({ wish }) => wish.member.nodeId));
+    await parts.keysOf(cluster.clusterId).noteInstalled(hosts.map(({ desired }) => desired.member.nodeId));
   },
 };
 
@@ -108,8 +108,8 @@ export const restartNodes: RolloutStep = {
   title: 'Restart the nodes one by one',
   risk: 'stopsVoter',
   run({ parts, cluster: { clusterId }, hosts, away, consent, run }) {
-    const turns = hosts.map((one) => turnOf(one, () => one.restart()));
-    return restartInTurn(parts.nodes, { clusterId, turns, consent, away: slotsOf(away) }, run);
+    const nodes = hosts.map((one) => restartOf(one, () => one.restart()));
+    return restartOneByOne(parts.nodes, { clusterId, nodes, consent, away: slotsOf(away) }, run);
   },
 };
 
@@ -131,7 +131,7 @@ export const awaitCertificates: RolloutStep = {
         one.looked.steps.some(({ resource }) => resource.phase === 'Certificates'),
     );
     await followWork(parts.nodes, { clusterId, timeoutMs: limitMs.start, signal }, (status) => {
-      rollout.behind = renewed.filter(({ wish: { member, keys } }) => {
+      rollout.behind = renewed.filter(({ desired: { member, keys } }) => {
         const { sample, service } = memberOf(status, member.nodeId);
         if (sample === null) return service === null || service.state === 'running';
         return (
@@ -195,7 +195,7 @@ export const recordOtherMembers: RolloutStep = {
 };
 
 export function startedMembers({ hosts }: Rollout): StoredMember[] {
-  return hosts.filter((one) => !one.wish.staysStopped).map((one) => one.wish.member);
+  return hosts.filter((one) => !one.desired.staysStopped).map((one) => one.desired.member);
 }
 
 /** False if the nodes that were stopped on purpose leave no majority. Nodes on hosts that do not answer may still vote. */
@@ -218,37 +218,37 @@ async function startAll(rollout: Rollout): Promise<void> {
     (one) => one.start(),
   );
   if (running.length === 0) return;
-  // The leader's agent is needed for the hand-over before its turn comes. Failures appear there.
+  // The leader's agent is needed for the hand-over before its restart. Failures appear there.
   await Promise.allSettled(running.map((one) => one.wakeAgent()));
   if (!isDown) await waitForQuorum(parts.nodes, { clusterId }, run.signal).catch(() => undefined);
-  const turns = running.map((one) => ({
-    ...turnOf(one, () => one.start()),
+  const nodes = running.map((one) => ({
+    ...restartOf(one, () => one.start()),
     // Changes are not undone, because they may be needed to restore the rest of the cluster.
     ...(isPartial(rollout) && { goBack: () => Promise.resolve(null) }),
   }));
-  await restartInTurn(parts.nodes, { clusterId, turns, consent: rollout.consent, away: slotsOf(rollout.away) }, run);
+  await restartOneByOne(parts.nodes, { clusterId, nodes, consent: rollout.consent, away: slotsOf(rollout.away) }, run);
 }
 
 function slotsOf(hosts: readonly HostApply[]): number[] {
-  return hosts.map(({ wish }) => wish.member.memberSlot);
+  return hosts.map(({ desired }) => desired.member.memberSlot);
 }
 
-function turnOf(one: HostApply, restart: () => Promise<void>): Turn {
-  const { member, host } = one.wish;
+function restartOf(one: HostApply, restart: () => Promise<void>): NodeRestart {
+  const { member, host } = one.desired;
   return { member, host, restart, goBack: () => one.goBack() };
 }
 
 export async function capture(parts: ClusterContext, work: readonly HostApply[]): Promise<void> {
-  await allHosts(work, async ({ wish, looked }) => {
+  await allHosts(work, async ({ desired, looked }) => {
     if (looked.steps.length === 0) return;
     await takeCapture(parts, {
-      ...captureOf(wish, looked),
+      ...captureOf(desired, looked),
       nowUnixMs: parts.clock(),
       isUntouched: !looked.place.roots.some((root) => looked.observed.entries.has(root)),
     });
   });
 }
 
-export function captureOf({ host, member }: HostWish, { place, gathered }: HostApply['looked']) {
+export function captureOf({ host, member }: DesiredHost, { place, gathered }: HostApply['looked']) {
   return { hostId: host.hostId, place, home: gathered.facts.home, dataFolders: dataFoldersOf(member) };
 }

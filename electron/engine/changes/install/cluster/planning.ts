@@ -22,7 +22,7 @@ import { newId } from '../../../state/store/ids.ts';
 import { addressOf, asFounder, hasMoved, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
 import { follow } from '../../runner/follow.ts';
 import type { ClusterContext } from '../host/context.ts';
-import type { HostWish } from '../host/host-wish.ts';
+import type { DesiredHost } from '../host/desired-host.ts';
 import { type LookedHost, sha256 } from '../host/look.ts';
 import { plannedHost, type WantedPorts } from '../host/planned-host.ts';
 import { type JudgedPlan, planCluster } from '../plan/cluster-plan.ts';
@@ -73,7 +73,11 @@ export async function planRequest(parts: ClusterContext, request: ClusterRequest
   const draft = { ...plain, ...cas.draft };
   const { cluster, members } = clusterOfDraft(parts, draft);
   const warnings = [...judged.warnings, ...cas.warnings];
-  return planOnHosts(parts, { ...judged, warnings }, { draft, wishes: await wishesOf(parts, cluster, members) });
+  return planOnHosts(
+    parts,
+    { ...judged, warnings },
+    { draft, desiredHosts: await desiredHostsOf(parts, cluster, members) },
+  );
 }
 
 /** Plans changes of an existing cluster. `wanted`: the hosts by which to judge its racks and sites, if not its own. */
@@ -109,14 +113,16 @@ export async function planStoredCluster(
       ].flat(),
     ),
   };
-  const wishes = await wishesOf(parts, withVersions(parts, cluster), members);
+  const desiredHosts = await desiredHostsOf(parts, withVersions(parts, cluster), members);
   const refusals = await unsignableNodes(
     parts,
     cluster,
-    wishes.flatMap(({ keys, member }) => (keys === null ? member : [])),
+    desiredHosts.flatMap(({ keys, member }) => (keys === null ? member : [])),
   );
   refusals.push(...(await observeSettings(parts, cluster)));
-  return refusals.length > 0 ? refusedPlan(judged, refusals) : planOnHosts(parts, judged, { draft: null, wishes });
+  return refusals.length > 0
+    ? refusedPlan(judged, refusals)
+    : planOnHosts(parts, judged, { draft: null, desiredHosts });
 }
 
 /** Why the cluster's intermediate cannot sign for nodes with these addresses. */
@@ -136,11 +142,11 @@ export function withVersions(parts: ClusterContext, cluster: StoredCluster): Sto
 }
 
 /** The wanted state of each host, with existing keys. */
-export async function wishesOf(
+export async function desiredHostsOf(
   { hosts, store, keysOf, seeds, nodes }: ClusterContext,
   cluster: StoredCluster,
   members: readonly StoredMember[],
-): Promise<HostWish[]> {
+): Promise<DesiredHost[]> {
   const keys = keysOf(cluster.clusterId);
   const duties = await dutiesOf(keys.dir, cluster);
   const outside = members.some(({ joined }) => joined !== null) ? await nodesOutside(nodes, cluster) : [];
@@ -281,33 +287,37 @@ export function clusterOfDraft(
 async function planOnHosts(
   parts: ClusterContext,
   judged: JudgedPlan,
-  { draft, wishes }: { draft: ClusterDraft | null; wishes: readonly HostWish[] },
+  { draft, desiredHosts }: { draft: ClusterDraft | null; desiredHosts: readonly DesiredHost[] },
 ): Promise<ClusterPlan> {
-  const looked: { wish: HostWish; found: LookedHost | null; refusal: Advice | null }[] = [];
-  await allHosts(wishes, async (wish) => {
-    looked.push(await lookOrRefuse(parts, wish, draft === null));
+  const looked: { desired: DesiredHost; found: LookedHost | null; refusal: Advice | null }[] = [];
+  await allHosts(desiredHosts, async (desired) => {
+    looked.push(await lookOrRefuse(parts, desired, draft === null));
   });
-  const foundOf = (wish: HostWish) => looked.find((one) => one.wish === wish);
+  const foundOf = (desired: DesiredHost) => looked.find((one) => one.desired === desired);
   const left = draft === null ? await leftForLater(parts, looked) : [];
-  const refusalsOf = (some: readonly HostWish[]) =>
-    some.flatMap((wish) => {
-      const refusal = foundOf(wish)?.refusal ?? null;
-      return refusal === null ? [] : [joined([refusal, ...(draft === null ? wayWithoutHost(parts, wish) : [])])];
+  const refusalsOf = (some: readonly DesiredHost[]) =>
+    some.flatMap((desired) => {
+      const refusal = foundOf(desired)?.refusal ?? null;
+      return refusal === null ? [] : [joined([refusal, ...(draft === null ? wayWithoutHost(parts, desired) : [])])];
     });
-  const refusals = refusalsOf(wishes.filter((wish) => !left.includes(wish)));
+  const refusals = refusalsOf(desiredHosts.filter((desired) => !left.includes(desired)));
   if (refusals.length > 0) return refusedPlan(judged, refusals);
-  const seen = wishes.map((wish) => ({ ...wish.member, host: wish.host.name, holds: foundOf(wish)?.found?.holds }));
-  const emptied = wishes[0] && emptiedRefusal(wishes[0].cluster, seen);
+  const seen = desiredHosts.map((desired) => ({
+    ...desired.member,
+    host: desired.host.name,
+    holds: foundOf(desired)?.found?.holds,
+  }));
+  const emptied = desiredHosts[0] && emptiedRefusal(desiredHosts[0].cluster, seen);
   if (emptied) return refusedPlan(judged, [emptied]);
-  const inOrder = wishes.flatMap((wish) => {
-    const found = foundOf(wish)?.found;
-    return found ? [{ wish, found }] : [];
+  const inOrder = desiredHosts.flatMap((desired) => {
+    const found = foundOf(desired)?.found;
+    return found ? [{ desired, found }] : [];
   });
-  const planned = inOrder.map(({ wish, found }) => plannedOnHost(wish.host, found));
+  const planned = inOrder.map(({ desired, found }) => plannedOnHost(desired.host, found));
   const record = planRecordOf(judged.name, draft, planned);
   parts.store.putDocument(PLANS, record.hash, record);
   const later = refusalsOf(left);
-  const doubts = inOrder.flatMap(({ wish, found }) => objectionsTo(wish.host.name, found.findings).warnings);
+  const doubts = inOrder.flatMap(({ desired, found }) => objectionsTo(desired.host.name, found.findings).warnings);
   return {
     ...judged,
     warnings: [
@@ -319,15 +329,15 @@ async function planOnHosts(
     puts:
       judged.puts.length > 0
         ? judged.puts
-        : inOrder.flatMap(({ wish, found }) =>
-            found.steps.map((step) => `${wish.host.name}: ${step.change} ${targetOfStep(step)}`),
+        : inOrder.flatMap(({ desired, found }) =>
+            found.steps.map((step) => `${desired.host.name}: ${step.change} ${targetOfStep(step)}`),
           ),
     hash: record.hash,
-    hosts: inOrder.map(({ wish, found }, at) => ({
-      hostId: wish.host.hostId,
-      host: wish.host.name,
+    hosts: inOrder.map(({ desired, found }, at) => ({
+      hostId: desired.host.hostId,
+      host: desired.host.name,
       steps: planned[at]?.steps ?? [],
-      hints: firewallHints(found.observed.firewalls, wish),
+      hints: firewallHints(found.observed.firewalls, desired),
     })),
     changes: planned.reduce((sum, host) => sum + host.steps.length, 0),
   };

@@ -12,7 +12,7 @@ import { REPLACES_DATA } from '../../runner/conflicts.ts';
 import { compareWithCapture, forgetCapture } from '../host/capture.ts';
 import type { ClusterContext } from '../host/context.ts';
 import { HostApply, hostStepsOf } from '../host/host-apply.ts';
-import type { HostWish } from '../host/host-wish.ts';
+import type { DesiredHost } from '../host/desired-host.ts';
 import { isAlone, nodeFolderOn } from '../plan/gone.ts';
 import { allHosts } from './all-hosts.ts';
 import type { NodeOnHost } from './node-files.ts';
@@ -131,15 +131,15 @@ async function takeAllOff({ parts, cluster, claim, run, log }: ClusterWork, proo
   const { clusterId } = cluster;
   const nodes = parts.store
     .listNodes(clusterId)
-    .map((member) => new HostApply(parts, goneWish(parts, cluster, member), { run, log, fence: claim.fence }));
+    .map((member) => new HostApply(parts, desiredRemoval(parts, cluster, member), { run, log, fence: claim.fence }));
   try {
-    await allHosts([...Map.groupBy(nodes, (one) => one.wish.host.hostId).values()], async (onHost) => {
+    await allHosts([...Map.groupBy(nodes, (one) => one.desired.host.hostId).values()], async (onHost) => {
       // If a host has two nodes, the second one also removes the files that both used.
       for (const one of onHost) proofs.push(...(await takeOff(parts, one)));
     });
   } catch (error) {
-    const left = nodes.filter((one) => parts.store.getMember(one.wish.member.nodeId) !== null);
-    const away = [...new Set(left.map(({ wish }) => wish.host))].filter(
+    const left = nodes.filter((one) => parts.store.getMember(one.desired.member.nodeId) !== null);
+    const away = [...new Set(left.map(({ desired }) => desired.host))].filter(
       ({ hostId }) => !parts.hosts.isReachable(hostId),
     );
     throw incomplete(
@@ -155,18 +155,18 @@ async function takeOff(parts: ClusterContext, one: HostApply): Promise<string[]>
   const { store } = parts;
   await one.check();
   await one.remove((phase) => {
-    const now = store.cluster(one.wish.cluster.clusterId);
+    const now = store.cluster(one.desired.cluster.clusterId);
     // Stopped nodes need an apply. Deleted data leaves no way back.
     if (now.beforeDestroy)
       store.putCluster({ ...now, beforeDestroy: phase === 'Stop node' ? 'incomplete' : undefined });
   });
   await one.verify();
   const proof = await prove(parts, one);
-  store.removeMember(one.wish.member.nodeId);
+  store.removeMember(one.desired.member.nodeId);
   return proof === null ? [] : [proof];
 }
 
-export function goneWish(parts: ClusterContext, cluster: StoredCluster, member: StoredMember): HostWish {
+export function desiredRemoval(parts: ClusterContext, cluster: StoredCluster, member: StoredMember): DesiredHost {
   return {
     intent: 'gone',
     cluster,
@@ -182,14 +182,14 @@ export function goneWish(parts: ClusterContext, cluster: StoredCluster, member: 
 /**
  * Compares the host with its state before Synod, in one sentence. null: other nodes remain, or that state is unknown.
  */
-export async function prove(parts: ClusterContext, { wish, looked }: HostApply): Promise<string | null> {
+export async function prove(parts: ClusterContext, { desired, looked }: HostApply): Promise<string | null> {
   if (!isAlone(looked.gone, looked.observed)) return null;
-  const request = captureOf(wish, looked);
+  const request = captureOf(desired, looked);
   const proof = await compareWithCapture(parts, request);
   if (proof === null) return null;
-  forgetCapture(parts.store, wish.host.hostId);
+  forgetCapture(parts.store, desired.host.hostId);
   const since = new Date(proof.takenAtUnixMs).toISOString();
-  const { name } = wish.host;
+  const { name } = desired.host;
   return proof.differences.length === 0
     ? `${name} equals what it was at ${since} (files, users, units and rules: ${proof.compared} compared).`
     : `${name} differs from what it was at ${since} in ${proof.differences.length} of ${proof.compared}: ${proof.differences.slice(0, 5).join(', ')}.`;
@@ -197,7 +197,7 @@ export async function prove(parts: ClusterContext, { wish, looked }: HostApply):
 
 /** Describes what remains on a host. */
 async function sayLeft(one: HostApply): Promise<string> {
-  const { host, member, cluster } = one.wish;
+  const { host, member, cluster } = one.desired;
   const left = await one.left();
   const where = cluster.place === 'home' ? `~/.synod/nodes/${member.nodeId}` : `/etc/synod/nodes/${member.nodeId}`;
   if (left === null) return `${host.name}: ${where} as far as known; the host cannot be checked`;

@@ -51,7 +51,7 @@ const refusePending: RolloutStep = {
     if (pending.length === 0) return;
     const why = pending.every(({ looked }) => looked.steps.every(({ change }) => change === 'start'))
       ? `${namesOf(pending)} ${pending.length === 1 ? 'does' : 'do'} not run`
-      : `Changes are pending on ${pending.map(({ wish }) => wish.host.name).join(', ')}: a restart would change what runs there`;
+      : `Changes are pending on ${pending.map(({ desired }) => desired.host.name).join(', ')}: a restart would change what runs there`;
     throw new FailureError({
       kind: 'pendingChanges',
       message: `${why}. Nothing was restarted.`,

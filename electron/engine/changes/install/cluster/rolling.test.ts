@@ -5,13 +5,13 @@ import { failureOf } from '../../../state/failures/failure.ts';
 import type { OperationRun } from '../../../state/operations/operations.ts';
 import { asFounder } from '../../../state/store/records.ts';
 import { down, ScriptedCluster } from '../../actions/cluster-under-test.ts';
-import { restartInTurn, type Turn } from './rolling.ts';
+import { restartOneByOne, type NodeRestart } from './rolling.ts';
 
 const clusterId = 'c-00000001';
 const leaderless: Change = { sample: { role: 'follower', quorumConnected: false, believedLeader: 0, leaderBallot: 0 } };
 const run = { signal: new AbortController().signal, step: async () => undefined } as unknown as OperationRun;
 
-function turnOf(cluster: ScriptedCluster, slot: number, then = () => {}): Turn {
+function restartOf(cluster: ScriptedCluster, slot: number, then = () => {}): NodeRestart {
   const member = { ...cluster.status().members[slot - 1]!, ...asFounder, clusterId, dataFolder: null };
   const note = (what: string) => void cluster.happened.push(`${what} ${slot}`);
   return {
@@ -32,9 +32,11 @@ function turnOf(cluster: ScriptedCluster, slot: number, then = () => {}): Turn {
 async function restartOfFirst(example: Example, away: number[] = []): Promise<string[]> {
   const cluster = new ScriptedCluster(example);
   const { happened } = cluster;
-  const turns = [{ ...turnOf(cluster, 1), goBack: async () => null }];
-  await restartInTurn(cluster, { clusterId, turns, away }, run).catch((error) => happened.push(failureOf(error).kind));
-  return happened.flatMap((what) => (what.endsWith('Turn') ? [] : what.replace(' 1', '')));
+  const nodes = [{ ...restartOf(cluster, 1), goBack: async () => null }];
+  await restartOneByOne(cluster, { clusterId, nodes, away }, run).catch((error) =>
+    happened.push(failureOf(error).kind),
+  );
+  return happened.flatMap((what) => (what.endsWith('NodeRestart') ? [] : what.replace(' 1', '')));
 }
 
 it.for([1, 2])('does not wait where all of %i voters are needed', async (voters) => {
@@ -56,9 +58,9 @@ it('waits once for a leader, and not at all where too few nodes run', async () =
   expect(await restartOfFirst({ voters: 3, change: { ...apart, 2: down('stopped') } })).toEqual(['restarts']);
 });
 
-it('restarts each node within the turn', async () => {
+it('restarts each node within the node', async () => {
   const cluster = new ScriptedCluster({ voters: 3 });
-  await restartInTurn(cluster, { clusterId, turns: [turnOf(cluster, 2), turnOf(cluster, 3)] }, run);
+  await restartOneByOne(cluster, { clusterId, nodes: [restartOf(cluster, 2), restartOf(cluster, 3)] }, run);
   expect(cluster.happened.join()).toBe('takeTurn,restarts 2,releaseTurn,takeTurn,restarts 3,releaseTurn');
 });
 
@@ -70,8 +72,11 @@ async function rollback(voters: number, { isSeen }: { isSeen: boolean }) {
     else cluster.answer = () => ({ kind: 'wouldLoseQuorum', reason: 'node-3 does not answer.' });
     throw new Error('node-3 does not run.');
   };
-  const turns = [turnOf(cluster, 2), turnOf(cluster, 3, fails)];
-  const { message } = await restartInTurn(cluster, { clusterId, turns }, run).then(() => ({ message: '' }), failureOf);
+  const nodes = [restartOf(cluster, 2), restartOf(cluster, 3, fails)];
+  const { message } = await restartOneByOne(cluster, { clusterId, nodes }, run).then(
+    () => ({ message: '' }),
+    failureOf,
+  );
   const happened = cluster.happened.filter((what) => what !== 'waits');
   return { message, after: happened.slice(happened.indexOf('puts back 2') + 1) };
 }
@@ -82,19 +87,21 @@ it.for([true, false])('rolls back without restarting a node that the quorum need
   expect(message).toMatch(/previous files of .*node-2 were put back too, but take effect only with a restart/);
 });
 
-it('rolls back a node that the quorum can spare, within the turn', async () => {
+it('rolls back a node that the quorum can spare, within the node', async () => {
   expect((await rollback(5, { isSeen: true })).after).toEqual(['takeTurn', 'restarts 2', 'releaseTurn']);
 });
 
 it('restarts a node that does not work first', async () => {
   const cluster = new ScriptedCluster({ voters: 5, change: { 3: down('stopped') } });
-  await restartInTurn(cluster, { clusterId, turns: [turnOf(cluster, 2), turnOf(cluster, 3)] }, run);
+  await restartOneByOne(cluster, { clusterId, nodes: [restartOf(cluster, 2), restartOf(cluster, 3)] }, run);
   expect(cluster.happened.filter((what) => what.startsWith('restarts'))).toEqual(['restarts 3', 'restarts 2']);
 });
 
 it('ends without a wait, a further restart or a rollback when it is stopped', async () => {
   const [cluster, stop] = [new ScriptedCluster({ voters: 3 }), new AbortController()];
-  const turns = [turnOf(cluster, 2, () => stop.abort()), turnOf(cluster, 3)];
-  await expect(restartInTurn(cluster, { clusterId, turns }, { ...run, signal: stop.signal })).rejects.toThrow('abort');
-  expect(cluster.happened.filter((what) => !what.endsWith('Turn'))).toEqual(['restarts 2']);
+  const nodes = [restartOf(cluster, 2, () => stop.abort()), restartOf(cluster, 3)];
+  await expect(restartOneByOne(cluster, { clusterId, nodes }, { ...run, signal: stop.signal })).rejects.toThrow(
+    'abort',
+  );
+  expect(cluster.happened.filter((what) => !what.endsWith('NodeRestart'))).toEqual(['restarts 2']);
 });

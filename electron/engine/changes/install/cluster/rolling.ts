@@ -25,7 +25,7 @@ import { followWork } from '../../runner/work-watch.ts';
 /** Number of unexpected changes of leader before the operation fails. */
 const HAND_OVERS = 10;
 
-export interface Turn {
+export interface NodeRestart {
   readonly member: StoredMember;
   readonly host: { readonly hostId: string; readonly name: string };
   /** Throws FailureError. */
@@ -36,7 +36,7 @@ export interface Turn {
 
 export interface Rolling {
   readonly clusterId: string;
-  readonly turns: readonly Turn[];
+  readonly nodes: readonly NodeRestart[];
   /** Missing: writes may stop only if the quorum needs every voter. */
   readonly consent?: Consent | undefined;
   /** Member slots of the nodes whose hosts were found not to answer. */
@@ -47,30 +47,30 @@ export interface Rolling {
 type Restarts = Omit<Stopping, 'nodeId'>;
 
 /** Throws the errors of `stopVoter` and FailureError `cutByFault` before the next restart, `notLevel`, and those of a restart. */
-export async function restartInTurn(port: NodePort, rolling: Rolling, run: OperationRun): Promise<void> {
+export async function restartOneByOne(port: NodePort, rolling: Rolling, run: OperationRun): Promise<void> {
   const { clusterId, away } = rolling;
-  const restarted: Turn[] = [];
-  const left = [...rolling.turns];
+  const restarted: NodeRestart[] = [];
+  const left = [...rolling.nodes];
   let found = await leaderAwaited(port, clusterId, run);
   const consent = rolling.consent ?? consentOf(found, { outage: needsEveryVoter(found) });
   const restarts: Restarts = { verb: 'restart', consent, away, signal: run.signal };
   try {
     for (let lost = 0; left.length > 0; ) {
       run.signal.throwIfAborted();
-      const turn = next(found, left);
-      const stop = { ...restarts, nodeId: turn.member.nodeId };
+      const node = next(found, left);
+      const stop = { ...restarts, nodeId: node.member.nodeId };
       // Even where writes may stop, a node that is about to work again can prevent that.
       if (consent.outage && !needsEveryVoter(found))
         await checkStop(port, { ...stop, consent: { ...consent, outage: false } }).catch(() => undefined);
       const status = await checkStop(port, stop);
-      if (isKeptOut(status, turn)) throw cutByFault(status, turn);
+      if (isKeptOut(status, node)) throw cutByFault(status, node);
       // If the leader has changed meanwhile, another node may be next.
       if (await handOver(port, { stop, isLast: ++lost === HAND_OVERS }, run)) {
         lost = 0;
         await stopVoter(port, stop, () => {
-          left.splice(left.indexOf(turn), 1);
-          restarted.push(turn);
-          return restart(port, { clusterId, turn }, run);
+          left.splice(left.indexOf(node), 1);
+          restarted.push(node);
+          return restart(port, { clusterId, node }, run);
         });
       }
       if (left.length > 0) found = await leaderAwaited(port, clusterId, run);
@@ -88,13 +88,13 @@ async function leaderAwaited(port: NodePort, clusterId: string, { signal }: Oper
   return status ?? port.status(clusterId);
 }
 
-function next({ working, leader }: ClusterStatus, left: readonly Turn[]): Turn {
-  const [turn] = inRestartOrder(left, ({ member: { memberSlot } }) => ({
+function next({ working, leader }: ClusterStatus, left: readonly NodeRestart[]): NodeRestart {
+  const [node] = inRestartOrder(left, ({ member: { memberSlot } }) => ({
     works: working.includes(memberSlot),
     leads: memberSlot === leader?.memberSlot,
   }));
-  if (turn === undefined) throw new RangeError('no turn is left');
-  return turn;
+  if (node === undefined) throw new RangeError('no node is left');
+  return node;
 }
 
 /** Hands leadership over if the node leads and can be spared. Returns false if the leader has changed meanwhile. */
@@ -136,14 +136,14 @@ function isUnavoidable(status: ClusterStatus): boolean {
 }
 
 /** True if the node is cut off, so its recovery could not be seen with any files. */
-function isKeptOut(status: ClusterStatus, { member: { memberSlot, nodeId } }: Turn): boolean {
+function isKeptOut(status: ClusterStatus, { member: { memberSlot, nodeId } }: NodeRestart): boolean {
   // A fault is known a moment before the node is seen to suffer from it.
   const reached = status.voters.filter((other) => status.cut.bothWays(memberSlot, other));
   if (reached.length < status.quorumSize) return true;
   return !status.working.includes(memberSlot) && isCutByFault(memberOf(status, nodeId), status);
 }
 
-function cutByFault(status: ClusterStatus, { member, host }: Turn): FailureError {
+function cutByFault(status: ClusterStatus, { member, host }: NodeRestart): FailureError {
   return new FailureError({
     kind: 'cutByFault',
     host: host.name,
@@ -152,19 +152,19 @@ function cutByFault(status: ClusterStatus, { member, host }: Turn): FailureError
   });
 }
 
-async function restart(port: NodePort, at: { clusterId: string; turn: Turn }, run: OperationRun): Promise<void> {
-  const { clusterId, turn } = at;
+async function restart(port: NodePort, at: { clusterId: string; node: NodeRestart }, run: OperationRun): Promise<void> {
+  const { clusterId, node } = at;
   const before = port.status(clusterId);
-  const exceptPid = memberOf(before, turn.member.nodeId).service?.pid ?? null;
+  const exceptPid = memberOf(before, node.member.nodeId).service?.pid ?? null;
   const head = headNow(before);
-  await turn.restart();
-  await run.step({ ...turn.host, host: turn.host.name, step: 'Catch up' }, async (report) => {
-    const wanted = { clusterId, nodeId: turn.member.nodeId, head, exceptPid, report, signal: run.signal };
+  await node.restart();
+  await run.step({ ...node.host, host: node.host.name, step: 'Catch up' }, async (report) => {
+    const wanted = { clusterId, nodeId: node.member.nodeId, head, exceptPid, report, signal: run.signal };
     try {
       return await requireCatchUp(port, { ...wanted, isPointless: isUnavoidable }, 'was restarted');
     } catch (error) {
       const status = port.status(clusterId);
-      throw !run.signal.aborted && isKeptOut(status, turn) ? cutByFault(status, turn) : error;
+      throw !run.signal.aborted && isKeptOut(status, node) ? cutByFault(status, node) : error;
     }
   });
 }
@@ -172,20 +172,20 @@ async function restart(port: NodePort, at: { clusterId: string; turn: Turn }, ru
 /** Undoes the restarts, last one first. Returns the failure with the result of that. */
 async function allBack(
   port: NodePort,
-  at: { restarts: Restarts; restarted: readonly Turn[]; left: readonly Turn[]; error: unknown },
+  at: { restarts: Restarts; restarted: readonly NodeRestart[]; left: readonly NodeRestart[]; error: unknown },
   run: OperationRun,
 ): Promise<FailureError> {
   const failure = failureOf(at.error);
   const back: string[] = [];
   const needed: string[] = [];
   const failed: string[] = [];
-  for (const turn of [...at.restarted.toReversed(), ...at.left]) {
-    const { name, nodeId } = turn.member;
+  for (const node of [...at.restarted.toReversed(), ...at.left]) {
+    const { name, nodeId } = node.member;
     try {
-      const again = await turn.goBack();
+      const again = await node.goBack();
       if (again === null) continue;
       const isBack =
-        !at.restarted.includes(turn) || (await restartBack(port, { stop: { ...at.restarts, nodeId }, again }, run));
+        !at.restarted.includes(node) || (await restartBack(port, { stop: { ...at.restarts, nodeId }, again }, run));
       (isBack ? back : needed).push(name);
     } catch (error) {
       failed.push(`${name} (${failureOf(error).message})`);

@@ -13,7 +13,7 @@ import {
 } from '../../runner/change.ts';
 import type { ApplyContext } from '../host/context.ts';
 import { HostApply, stepName } from '../host/host-apply.ts';
-import { wishesOf } from './planning.ts';
+import { desiredHostsOf } from './planning.ts';
 
 export const WHOLE = { hostId: null, host: null };
 
@@ -53,8 +53,8 @@ export function onAllHosts(steps: readonly RolloutStep[], target?: Target) {
   const open = async (work: ClusterWork) => {
     const { parts, run, log, claim } = work;
     const { cluster = work.cluster, members = parts.store.listMembers(cluster.clusterId) } = target?.(work) ?? {};
-    const wishes = await wishesOf(parts, cluster, members);
-    const hosts = wishes.map((wish) => new HostApply(parts, wish, { run, log, fence: claim.fence }));
+    const desiredHosts = await desiredHostsOf(parts, cluster, members);
+    const hosts = desiredHosts.map((desired) => new HostApply(parts, desired, { run, log, fence: claim.fence }));
     handOn({ ...work, cluster, hosts, away: [], emptied: [], stopped: [], behind: [], isRecorded: false, changes: 0 });
   };
   const withRollout = ({ applies, checkConsent, run, ...step }: RolloutStep): ClusterStep => ({

@@ -26,7 +26,7 @@ import { absentPhases, type Phase, presentPhases } from '../plan/resources.ts';
 import { undoOf } from '../plan/undo.ts';
 import { agentReady } from './agent-ready.ts';
 import type { ApplyContext } from './context.ts';
-import type { HostWish } from './host-wish.ts';
+import type { DesiredHost } from './desired-host.ts';
 import type { LockFence } from './lock-fence.ts';
 import { type LookedHost, lookAtHost, planAgain, rememberDigest } from './look.ts';
 import { notAsWanted } from './not-as-wanted.ts';
@@ -37,7 +37,7 @@ import { applySteps, isScripted } from './step-script.ts';
 const TRIES = 3;
 
 /** Names of the operation's steps on one host. */
-export function hostStepsOf(intent: HostWish['intent'], place: 'home' | 'system'): string[] {
+export function hostStepsOf(intent: DesiredHost['intent'], place: 'home' | 'system'): string[] {
   if (intent === 'gone') return ['Connect', ...absentPhases, 'Verify'];
   const phases = presentPhases.filter((phase) => place === 'system' || phase !== 'System user');
   return ['Connect', 'Check host', ...phases, 'Verify'];
@@ -60,21 +60,21 @@ export class HostApply {
   readonly #parts: ApplyContext;
   readonly #run: OperationRun;
   readonly #at: ApplyRun;
-  #wish: HostWish;
+  #desired: DesiredHost;
   #looked: LookedHost | null = null;
   /** The host before the first change. */
   #before: LookedHost | null = null;
   #changed = 0;
 
-  constructor(parts: ApplyContext, wish: HostWish, at: ApplyRun) {
+  constructor(parts: ApplyContext, desired: DesiredHost, at: ApplyRun) {
     this.#parts = parts;
-    this.#wish = wish;
+    this.#desired = desired;
     this.#run = at.run;
     this.#at = at;
   }
 
-  get wish(): HostWish {
-    return this.#wish;
+  get desired(): DesiredHost {
+    return this.#desired;
   }
 
   /** The last look with its plan. Throws Error before the first look. */
@@ -95,13 +95,13 @@ export class HostApply {
 
   /** Connects and plans without changing anything. Throws FailureError, also for obstacles. */
   async check(): Promise<void> {
-    const { host } = this.#wish;
+    const { host } = this.#desired;
     await this.#step('Connect', async () => {
       await this.#parts.port.connect({ hostId: host.hostId, asRoot: false }, this.#run.signal);
-      if (this.#wish.intent === 'gone') await this.#look();
+      if (this.#desired.intent === 'gone') await this.#look();
       return { state: 'succeeded', detail: `${host.user}@${host.address}` };
     });
-    if (this.#wish.intent === 'gone') return;
+    if (this.#desired.intent === 'gone') return;
     await this.#step('Check host', async () => {
       const { gathered, steps } = await this.#look();
       const changes = steps.length === 0 ? 'nothing to do' : counted(steps.length, 'change');
@@ -111,7 +111,7 @@ export class HostApply {
 
   async #look(): Promise<LookedHost> {
     const gathered = this.#looked?.gathered;
-    this.#looked = await lookAtHost(this.#parts, this.#wish, { gathered, signal: this.#run.signal });
+    this.#looked = await lookAtHost(this.#parts, this.#desired, { gathered, signal: this.#run.signal });
     const { obstacle } = this.#looked;
     if (obstacle === null) return this.#looked;
     const isMidway = this.#at.isMidway || this.#before !== null || this.#changed > 0;
@@ -120,18 +120,18 @@ export class HostApply {
 
   /** Plans again with keys that were created meanwhile. */
   async useKeys(keys: NodeKeyFiles): Promise<void> {
-    this.#wish = { ...this.#wish, keys };
-    this.#looked = await planAgain(this.#parts, this.#wish, this.looked);
+    this.#desired = { ...this.#desired, keys };
+    this.#looked = await planAgain(this.#parts, this.#desired, this.looked);
   }
 
-  /** The next look plans for this wish. */
-  aimAt(wish: HostWish): void {
-    this.#wish = wish;
+  /** The next look plans for this desired. */
+  aimAt(desired: DesiredHost): void {
+    this.#desired = desired;
   }
 
   /** With new facts, because the node's ports may have become free. */
   async lookAgain(): Promise<void> {
-    const gathered = await this.#parts.port.gather(this.#wish.host.hostId, this.#run.signal, { again: true });
+    const gathered = await this.#parts.port.gather(this.#desired.host.hostId, this.#run.signal, { again: true });
     this.#looked = { ...this.looked, gathered };
     await this.#look();
   }
@@ -149,28 +149,29 @@ export class HostApply {
   async startAsItIs(): Promise<void> {
     await this.#startingStep('Start node', async () => {
       await this.wakeAgent();
-      return { state: 'succeeded', detail: `${this.#wish.member.name} is ${sayService(await this.#ask('start'))}` };
+      return { state: 'succeeded', detail: `${this.#desired.member.name} is ${sayService(await this.#ask('start'))}` };
     });
   }
 
   /** From now on, does not start the node. */
   async leaveStopped(): Promise<void> {
-    this.#wish = { ...this.#wish, staysStopped: true };
-    this.#looked = await planAgain(this.#parts, this.#wish, this.looked);
+    this.#desired = { ...this.#desired, staysStopped: true };
+    this.#looked = await planAgain(this.#parts, this.#desired, this.looked);
   }
 
   /** Executes all steps except the start. Throws FailureError. Completed steps are kept. */
   async put(): Promise<void> {
     this.#before = this.looked;
     // If this run is interrupted, the next one must see that the node still has to be restarted.
-    const { ageSeconds = Number.POSITIVE_INFINITY } = this.looked.observed.services.get(this.#wish.member.nodeId) ?? {};
+    const { ageSeconds = Number.POSITIVE_INFINITY } =
+      this.looked.observed.services.get(this.#desired.member.nodeId) ?? {};
     const waitMs = (SEEN_AS_NEWER_SECONDS - Math.max(0, ageSeconds)) * 1000;
     if (this.mustRestart && waitMs > 0) await sleep(waitMs, undefined, { signal: this.#run.signal });
     for (const phase of presentPhases) if (this.#hasPhase(phase)) await this.#phase(phase);
   }
 
   #hasPhase(phase: Phase): boolean {
-    return phase !== 'Start node' && (phase !== 'System user' || this.#wish.cluster.place === 'system');
+    return phase !== 'Start node' && (phase !== 'System user' || this.#desired.cluster.place === 'system');
   }
 
   /** Removes the node from the host. `beforePhase` is told of each phase first. Throws FailureError. */
@@ -181,7 +182,7 @@ export class HostApply {
         // Another cluster may have started to use the same files.
         const { gone, observed } = await this.#look();
         // The agent runs from files that are removed here.
-        if (isAlone(gone, observed)) await this.#parts.agents.detach(this.#wish.host.hostId);
+        if (isAlone(gone, observed)) await this.#parts.agents.detach(this.#desired.host.hostId);
       }
       await this.#phase(phase);
     }
@@ -189,7 +190,7 @@ export class HostApply {
 
   async #phase(phase: Phase): Promise<void> {
     await this.#step(phase, async (report) => {
-      const all = this.looked.desired.filter((resource) => resource.phase === phase);
+      const all = this.looked.resources.filter((resource) => resource.phase === phase);
       const before = this.#changed;
       await this.#resuming(phase, (steps) => this.#carryOut(steps, report));
       const changed = this.#changed - before;
@@ -198,8 +199,8 @@ export class HostApply {
   }
 
   #sayPhase(phase: Phase, changed: number, all: number): string {
-    const { desired, gathered } = this.looked;
-    const shipped = desired.find((resource) => resource.phase === phase && resource.kind === 'shipped');
+    const { resources, gathered } = this.looked;
+    const shipped = resources.find((resource) => resource.phase === phase && resource.kind === 'shipped');
     if (shipped?.kind === 'shipped')
       return `${shownPath(shipped.path, gathered.facts.home)}, ${formatBytes(shipped.bytes)}`;
     return changed === 0 ? 'nothing to do' : `${changed} changed, ${all} checked`;
@@ -235,20 +236,23 @@ export class HostApply {
   }
 
   #call(what: string): HostCall & { signal: AbortSignal } {
-    const { cluster, host } = this.#wish;
+    const { cluster, host } = this.#desired;
     return { login: loginFor(cluster, host), signal: this.#run.signal, log: this.#at.log, what };
   }
 
   async #script(steps: readonly HostStep[]): Promise<void> {
     const { place, gathered } = this.looked;
-    const { runDir } = place.node(this.#wish.member.nodeId);
+    const { runDir } = place.node(this.#desired.member.nodeId);
     const at = { place: place.name, runDir, fence: this.#at.fence(place) };
     const what = steps.map((step) => `${step.change} ${shownPath(targetOfStep(step), gathered.facts.home)}`).join('; ');
     try {
       await this.#parts.port.run(applySteps, { ...at, steps }, this.#call(what));
       this.#changed += steps.length;
     } catch (error) {
-      throw scriptFailure(error, { host: this.#wish.host.name, what: steps.map(targetOfStep).slice(0, 5).join(', ') });
+      throw scriptFailure(error, {
+        host: this.#desired.host.name,
+        what: steps.map(targetOfStep).slice(0, 5).join(', '),
+      });
     }
   }
 
@@ -256,20 +260,20 @@ export class HostApply {
     if (resource.kind !== 'shipped') return;
     const { identity } = await this.#parts.shipping.ship(this.#parts.port, resource, {
       ...this.#call(`upload ${resource.source} to ${resource.path}`),
-      host: this.#wish.host.name,
+      host: this.#desired.host.name,
       architecture: this.looked.gathered.facts.architecture,
-      seedPath: resource.source === 'seed' ? this.#parts.seeds.fileFor(this.#wish) : null,
+      seedPath: resource.source === 'seed' ? this.#parts.seeds.fileFor(this.#desired) : null,
       consoleId: consoleIdOf(this.#parts.store),
       onProgress: transferReport(report),
     });
     const { path, digest } = resource;
-    if (identity) rememberDigest(this.#parts.store, this.#wish.host.hostId, { path, identity, digest });
+    if (identity) rememberDigest(this.#parts.store, this.#desired.host.hostId, { path, identity, digest });
     this.#changed++;
   }
 
   /** Starts the agent, if its programs were missing before. */
   async wakeAgent(): Promise<void> {
-    const { cluster, host } = this.#wish;
+    const { cluster, host } = this.#desired;
     if (this.#parts.agents.stateOf(host.hostId)?.kind === 'ready') return;
     this.#parts.agents.attach(agentTarget(host, cluster));
     await agentReady(this.#parts.agents, host, this.#run.signal);
@@ -278,7 +282,7 @@ export class HostApply {
   /** Starts or restarts the node as planned. Call `put` before. Throws FailureError. */
   async start(): Promise<void> {
     await this.#startingStep('Start node', async () => {
-      const { cluster, member, host, staysStopped } = this.#wish;
+      const { cluster, member, host, staysStopped } = this.#desired;
       if (staysStopped) return { state: 'skipped', detail: `${member.name} was stopped, and stays so` };
       const step = this.looked.steps.find((one) => one.resource.kind === 'service');
       this.#parts.agents.attach(agentTarget(host, cluster));
@@ -293,7 +297,7 @@ export class HostApply {
 
   /** Throws FailureError, AgentError. */
   async #ask(call: 'start' | 'restart'): Promise<ServiceState> {
-    const { cluster, member, host } = this.#wish;
+    const { cluster, member, host } = this.#desired;
     const at = { clusterId: cluster.clusterId, nodeId: member.nodeId, hostId: host.hostId };
     const service = await this.#at.log.record(host.name, `agent: ${call} ${member.nodeId}`, () =>
       askService(this.#parts.nodes, { ...at, call, wanted: 'running' }, this.#run.signal),
@@ -323,7 +327,7 @@ export class HostApply {
   /** Restarts the node even if its files have not changed. Throws FailureError. */
   async restart(): Promise<void> {
     await this.#startingStep('Restart node', async () => {
-      const { cluster, member, host } = this.#wish;
+      const { cluster, member, host } = this.#desired;
       this.#parts.agents.attach(agentTarget(host, cluster));
       await agentReady(this.#parts.agents, host, this.#run.signal);
       return { state: 'succeeded', detail: `${member.name} is ${sayService(await this.#ask('restart'))}` };
@@ -339,23 +343,24 @@ export class HostApply {
       if (this.#changed === 0 && this.looked.steps.length === 0)
         return { state: 'unchanged', detail: 'all is as it should be' };
       const { steps, gathered, observed, gone } = await this.#look();
-      const left = this.#wish.intent === 'gone' ? residueIn({ ...gone, observed }, observed) : steps.map(targetOfStep);
+      const left =
+        this.#desired.intent === 'gone' ? residueIn({ ...gone, observed }, observed) : steps.map(targetOfStep);
       if (left.length === 0 && steps.length === 0)
         return {
           state: 'succeeded',
-          detail: this.#wish.intent === 'gone' ? 'nothing is left' : 'all is as it should be',
+          detail: this.#desired.intent === 'gone' ? 'nothing is left' : 'all is as it should be',
         };
       const shown = [...new Set([...left, ...steps.map(targetOfStep)])].map((path) =>
         shownPath(path, gathered.facts.home),
       );
-      throw this.#failure(notAsWanted(this.#wish.intent, shown));
+      throw this.#failure(notAsWanted(this.#desired.intent, shown));
     });
   }
 
   /** Remains of this node on the host, as text. null: the host cannot be examined. */
   async left(): Promise<string[] | null> {
     try {
-      const { gone, observed, gathered } = await lookAtHost(this.#parts, this.#wish, { signal: this.#run.signal });
+      const { gone, observed, gathered } = await lookAtHost(this.#parts, this.#desired, { signal: this.#run.signal });
       return residueIn(gone, observed).map((path) => shownPath(path, gathered.facts.home));
     } catch {
       return null;
@@ -363,14 +368,14 @@ export class HostApply {
   }
 
   #step(step: string, action: (report: StepReport) => Promise<StepResult>): Promise<StepResult> {
-    return this.#run.step(stepName(this.#wish.host, step), action);
+    return this.#run.step(stepName(this.#desired.host, step), action);
   }
 
   #startingStep(step: string, action: () => Promise<StepResult>): Promise<StepResult> {
-    return this.#run.step({ ...stepName(this.#wish.host, step), verb: 'start' }, action);
+    return this.#run.step({ ...stepName(this.#desired.host, step), verb: 'start' }, action);
   }
 
   #failure(facts: FailureFacts): FailureError {
-    return new FailureError({ ...facts, host: this.#wish.host.name });
+    return new FailureError({ ...facts, host: this.#desired.host.name });
   }
 }

@@ -20,7 +20,7 @@ import { obstacleIn } from '../plan/obstacles.ts';
 import type { Resource } from '../plan/resources.ts';
 import { keptFolders } from './capture.ts';
 import type { ClusterContext } from './context.ts';
-import type { HostWish } from './host-wish.ts';
+import type { DesiredHost } from './desired-host.ts';
 import { findingsFor, questionsFor } from './node-fitness.ts';
 import { type KnownDigest, observeHost } from './observe-script.ts';
 
@@ -28,7 +28,7 @@ export interface LookedHost {
   readonly place: HostPlace;
   readonly gathered: GatheredFacts;
   readonly observed: ObservedHost;
-  readonly desired: readonly Resource[];
+  readonly resources: readonly Resource[];
   readonly steps: readonly HostStep[];
   readonly findings: readonly Finding[];
   readonly obstacle: (FailureFacts & { host: string }) | null;
@@ -42,62 +42,64 @@ const digestsSchema = z.array(z.object({ path: z.string(), identity: z.string(),
 /** `gathered`: recent facts. Throws SshError, FailureError. */
 export async function lookAtHost(
   parts: ClusterContext,
-  wish: HostWish,
+  desired: DesiredHost,
   options: { gathered?: GatheredFacts | undefined; signal?: AbortSignal | undefined } = {},
 ): Promise<LookedHost> {
-  const { hostId } = wish.host;
+  const { hostId } = desired.host;
   const gathered = options.gathered ?? (await parts.port.gather(hostId, options.signal, { again: true }));
-  const place = placeOf(wish.cluster, gathered.facts.home);
-  const shipped = await parts.shipping.describe(gathered.facts.architecture, wish.host.name);
-  const input = { ...inputOf(wish, gathered), place, shipped };
+  const place = placeOf(desired.cluster, gathered.facts.home);
+  const shipped = await parts.shipping.describe(gathered.facts.architecture, desired.host.name);
+  const input = { ...inputOf(desired, gathered), place, shipped };
   const gone: GoneInput = {
     place,
-    nodeId: wish.member.nodeId,
-    clusterId: wish.cluster.clusterId,
-    dataFolders: dataFoldersOf(wish.member),
-    isClusterStaying: othersOnHost(parts.store, wish.member).some((one) => one.clusterId === wish.member.clusterId),
-    keepVersions: versionsOfOthers(parts.store, wish.member),
+    nodeId: desired.member.nodeId,
+    clusterId: desired.cluster.clusterId,
+    dataFolders: dataFoldersOf(desired.member),
+    isClusterStaying: othersOnHost(parts.store, desired.member).some(
+      (one) => one.clusterId === desired.member.clusterId,
+    ),
+    keepVersions: versionsOfOthers(parts.store, desired.member),
     kept: keptFolders(parts.store, hostId),
     observed: null,
   };
-  const isGone = wish.intent === 'gone';
+  const isGone = desired.intent === 'gone';
   const asked = isGone ? goneFromHost(gone) : desiredOfHost(input);
   const known = parts.store.getDocument(DIGESTS, hostId, digestsSchema) ?? [];
   const request = {
-    host: wish.host.name,
+    host: desired.host.name,
     login: gathered.facts.user,
     place,
-    nodeId: wish.member.nodeId,
+    nodeId: desired.member.nodeId,
     resources: asked,
     dataDir: dataDirOf(input),
-    checked: [gathered.facts.home, ...dataFoldersOf(wish.member)],
+    checked: [gathered.facts.home, ...dataFoldersOf(desired.member)],
     known,
-    ...(!isGone && questionsFor(wish)),
+    ...(!isGone && questionsFor(desired)),
   };
-  const login = loginFor(wish.cluster, wish.host);
+  const login = loginFor(desired.cluster, desired.host);
   const observation = await parts.port.read(observeHost, request, { login, signal: options.signal });
   const { observed } = observation;
   // When a node is removed, no digests are read, so the known ones must be kept.
   if (!isGone) rememberDigests(parts.store, hostId, { observed, known });
-  const desired = isGone ? goneFromHost({ ...gone, observed }) : desiredGiven(parts.store, input, observed);
-  const steps = planHost(desired, observed);
-  const at = { place, home: gathered.facts.home, clusterId: wish.cluster.clusterId, nodeId: wish.member.nodeId };
+  const resources = isGone ? goneFromHost({ ...gone, observed }) : desiredGiven(parts.store, input, observed);
+  const steps = planHost(resources, observed);
+  const at = { place, home: gathered.facts.home, clusterId: desired.cluster.clusterId, nodeId: desired.member.nodeId };
   const seen = { ...observation, place, gathered, steps, dataDir: dataDirOf(input) };
-  const findings = isGone ? [] : findingsFor(parts.store, wish, seen);
-  const problem = obstacleIn({ ...at, dataDir: seen.dataDir, desired, observed }) ?? firstRefusal(findings);
+  const findings = isGone ? [] : findingsFor(parts.store, desired, seen);
+  const problem = obstacleIn({ ...at, dataDir: seen.dataDir, desired: resources, observed }) ?? firstRefusal(findings);
   return {
     place,
     gathered,
     observed,
-    desired,
+    resources,
     steps,
     findings,
-    obstacle: problem && { ...problem, host: wish.host.name },
+    obstacle: problem && { ...problem, host: desired.host.name },
     gone: { ...gone, observed },
     holds: {
       config: observed.contents.has(place.node(at.nodeId).config),
       data: observed.filled.has(seen.dataDir),
-      seed: desired.some(isSeed) && !steps.some(({ resource }) => isSeed(resource)),
+      seed: resources.some(isSeed) && !steps.some(({ resource }) => isSeed(resource)),
       met: membersMetIn(observed.contents.get(`${seen.dataDir}/${KNOWN_DISKS_FILE}`)),
     },
   };
@@ -132,12 +134,12 @@ function versionsOfOthers(store: FleetStore, member: StoredMember): string[] {
 }
 
 /** Plans again for a different wanted state, without examining the host again. */
-export async function planAgain(parts: ClusterContext, wish: HostWish, looked: LookedHost): Promise<LookedHost> {
+export async function planAgain(parts: ClusterContext, desired: DesiredHost, looked: LookedHost): Promise<LookedHost> {
   const { place, observed, gathered } = looked;
-  const shipped = await parts.shipping.describe(gathered.facts.architecture, wish.host.name);
-  const input = { ...inputOf(wish, gathered), place, shipped };
-  const desired = desiredGiven(parts.store, input, observed);
-  return { ...looked, desired, steps: planHost(desired, observed) };
+  const shipped = await parts.shipping.describe(gathered.facts.architecture, desired.host.name);
+  const input = { ...inputOf(desired, gathered), place, shipped };
+  const resources = desiredGiven(parts.store, input, observed);
+  return { ...looked, resources, steps: planHost(resources, observed) };
 }
 
 /** The wanted state, which keeps a configuration file that is as good as the one that would replace it. */
@@ -147,13 +149,13 @@ function desiredGiven(store: FleetStore, input: DesiredInput, observed: Observed
   return desiredOfHost({ ...input, onHost: config === undefined ? undefined : { config, nodeIds } });
 }
 
-function inputOf(wish: HostWish, { life: { lingering }, facts: { user } }: GatheredFacts) {
-  const { cluster, member, members } = wish;
+function inputOf(desired: DesiredHost, { life: { lingering }, facts: { user } }: GatheredFacts) {
+  const { cluster, member, members } = desired;
   const { dataFolder, joined } = member;
   const founders = cluster.founders.length > 0 ? cluster.founders : members.map(loggedOf);
   const userUnit = lingering !== 'off';
   const linger = userUnit && lingering !== 'on' ? { user, bySudo: lingering === 'bySudo' } : undefined;
-  return { ...wish, members: founders, dataFolder, joined, userUnit, linger, digest: sha256 };
+  return { ...desired, members: founders, dataFolder, joined, userUnit, linger, digest: sha256 };
 }
 
 export function placeOf(cluster: Pick<StoredCluster, 'place'>, home: string): HostPlace {

@@ -17,7 +17,7 @@ import type { HostStep } from '../plan/host-plan.ts';
 import { lifetimeFinding } from '../plan/lifetime-fitness.ts';
 import { metricsPortProblem } from '../plan/metrics-port.ts';
 import { closedFolderFinding } from './closed-folder.ts';
-import type { HostWish } from './host-wish.ts';
+import type { DesiredHost } from './desired-host.ts';
 import type { Observation, ObserveRequest } from './observe-script.ts';
 import { memberPortsAt } from './planned-host.ts';
 
@@ -38,7 +38,7 @@ export function questionsFor({
   cluster,
   member,
   members,
-}: HostWish): Pick<ObserveRequest, 'disks' | 'peers' | 'mustEnter'> {
+}: DesiredHost): Pick<ObserveRequest, 'disks' | 'peers' | 'mustEnter'> {
   const isSystem = cluster.place === 'system';
   const { dataFolder } = member;
   return {
@@ -51,12 +51,12 @@ export function questionsFor({
   };
 }
 
-export function findingsFor(store: FleetStore, wish: HostWish, seen: Seen): Finding[] {
+export function findingsFor(store: FleetStore, desired: DesiredHost, seen: Seen): Finding[] {
   const { place, gathered, observed } = seen;
-  const { cluster, member, members, freed } = wish;
+  const { cluster, member, members, freed } = desired;
   const isRunning = observed.services.get(member.nodeId)?.hasProcess === true;
   const listeners = gathered.listeners.filter(({ port }) => !freed?.ports.includes(port));
-  const { state, ...folders } = foldersOf(wish, seen);
+  const { state, ...folders } = foldersOf(desired, seen);
   const findings = judgeFitness({
     place: place.name,
     gathered: { ...gathered, listeners },
@@ -64,10 +64,10 @@ export function findingsFor(store: FleetStore, wish: HostWish, seen: Seen): Find
     listen: listenAddressesOf(member),
     ports: isRunning ? [] : [member.peerPort, member.clientPort],
     memberPorts: [],
-    otherPorts: otherPorts(wish, observed.filled.has(seen.dataDir)),
+    otherPorts: otherPorts(desired, observed.filled.has(seen.dataDir)),
   });
   const metrics = metricsPortProblem({
-    ...wish,
+    ...desired,
     listeners,
     memberPorts: memberPortsAt(store, member.address),
     sharesNetwork: cluster.origin === 'lab' && members.length > 1,
@@ -75,16 +75,19 @@ export function findingsFor(store: FleetStore, wish: HostWish, seen: Seen): Find
   });
   const closed = isRunning || member.dataFolder === null ? null : closedFolderFinding(seen.closed, member.dataFolder);
   return [
-    ...[replacedFinding(store, wish), closed].filter((one) => one !== null),
+    ...[replacedFinding(store, desired), closed].filter((one) => one !== null),
     ...findings,
     ...(state === null ? [] : diskFindings(state).filter(({ refusal }) => refusal !== undefined)),
     ...[metrics].filter((one) => one !== null),
-    ...surroundings(wish, seen, store.getCluster(cluster.clusterId) === null),
+    ...surroundings(desired, seen, store.getCluster(cluster.clusterId) === null),
   ];
 }
 
 /** An interrupted replacement on one host leaves two members with the same ports. Only that change can take the old one out. */
-function replacedFinding(store: FleetStore, { cluster, member, host, isNewcomer, members }: HostWish): Finding | null {
+function replacedFinding(
+  store: FleetStore,
+  { cluster, member, host, isNewcomer, members }: DesiredHost,
+): Finding | null {
   const old = store.listMembers(cluster.clusterId).find((one) => sharesPort(one, member));
   if (old === undefined || old.nodeId === member.nodeId || isNewcomer) return null;
   if (!members.some(({ nodeId }) => nodeId === old.nodeId)) return null;
@@ -100,7 +103,7 @@ function replacedFinding(store: FleetStore, { cluster, member, host, isNewcomer,
 }
 
 /** Only a new cluster is refused for these. One that exists must remain repairable, so its plan only warns. */
-function surroundings({ host, member }: HostWish, seen: Seen, isNew: boolean): Finding[] {
+function surroundings({ host, member }: DesiredHost, seen: Seen, isNew: boolean): Finding[] {
   const { place, gathered } = seen;
   // The facts are about the host's addresses.
   const isAsked = isDeepStrictEqual(nodeAddressesOf(host), nodeAddressesOf(member));
@@ -122,7 +125,7 @@ interface Folders {
   readonly state: Folder | null;
 }
 
-function foldersOf({ member: { dataFolder }, freed }: HostWish, seen: Seen): Folders {
+function foldersOf({ member: { dataFolder }, freed }: DesiredHost, seen: Seen): Folders {
   const { place, gathered, observed, steps } = seen;
   const { programs: ofPrograms = null, data: chosen = null, state = null } = seen.disks;
   const uploads = steps.flatMap(({ resource }) => (resource.kind === 'shipped' ? [resource] : []));
@@ -153,7 +156,7 @@ function foldersOf({ member: { dataFolder }, freed }: HostWish, seen: Seen): Fol
 }
 
 /** `hasData`: the node has run there before. Replacing it keeps the cluster's data. */
-function otherPorts({ cluster, member, host, isNewcomer }: HostWish, hasData: boolean): Advice {
+function otherPorts({ cluster, member, host, isNewcomer }: DesiredHost, hasData: boolean): Advice {
   const replace = 'replace the node with one on other ports';
   if (hasData)
     return advice(replace, {

@@ -1,8 +1,8 @@
 import type { FailureFacts } from '../../../state/failures/failure.ts';
-import type { HostWish } from './host-wish.ts';
+import type { DesiredHost } from './desired-host.ts';
 
 /** `shown`: what still differs after all steps. */
-export function notAsWanted(intent: HostWish['intent'], shown: readonly string[]): FailureFacts {
+export function notAsWanted(intent: DesiredHost['intent'], shown: readonly string[]): FailureFacts {
   if (intent === 'gone')
     return {
       kind: 'residue',

@@ -15,7 +15,7 @@ import { generationOf, type StoredCluster, seedSchema } from '../../../state/sto
 import type { FleetStore } from '../../../state/store/store.ts';
 import { readBackup } from '../../backup/backup-file.ts';
 import type { SeedFile } from '../plan/desired.ts';
-import type { HostWish } from './host-wish.ts';
+import type { DesiredHost } from './desired-host.ts';
 
 const SEEDS = 'seed';
 
@@ -50,7 +50,7 @@ export class Seeds {
   }
 
   /** The file to upload. Throws FailureError `noSeed` if another console made it. */
-  fileFor({ cluster, member, host }: HostWish): string {
+  fileFor({ cluster, member, host }: DesiredHost): string {
     const path = this.pathOf(cluster.clusterId, generationOf(cluster));
     if (existsSync(path)) return path;
     throw new FailureError({

@@ -4,10 +4,10 @@ import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 
 /**
- * Any member can ask for the cluster's turn. Tries those that work first, and among them `first`. The calls can be
+ * Any member can ask for the maintenance lock. Tries those that work first, and among them `first`. The calls can be
  * repeated, so the next one also reads back a lost answer.
  */
-export async function askForTurn(
+export async function askForLock(
   { cluster, members, working }: ClusterStatus,
   call: (asked: MemberStatus) => Promise<TurnResult>,
   first: (member: MemberStatus) => boolean,

@@ -1,4 +1,4 @@
-/** Takes and releases the turns of a host's nodes. The nodes decide; the console only asks them. */
+/** Takes and releases the locks of a host's nodes. The nodes decide; the console only asks them. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { keepTrying, type NodeTurn, releaseTurns, takeTurns } from '../../../../cluster-node/contract/host-turn.ts';
 import {
@@ -16,11 +16,11 @@ import { limitMs } from '../../state/failures/limits.ts';
 import type { Operations, StepReport } from '../../state/operations/operations.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import { askForTurn } from '../runner/ask-for-turn.ts';
+import { askForLock } from '../runner/ask-for-lock.ts';
 import { conflictOf } from '../runner/conflicts.ts';
 import { follow } from '../runner/follow.ts';
 
-export interface TurnParts {
+export interface LockParts {
   readonly store: FleetStore;
   readonly nodes: NodePort;
   readonly operations: Pick<Operations, 'running'>;
@@ -48,34 +48,34 @@ const failures: Readonly<Record<TurnRefusal['kind'], readonly [FailureKind, next
   tooOld: ['nodeTooOld', 'Upgrade the cluster first.'],
 };
 
-export class HostTurns {
-  readonly #parts: TurnParts;
+export class MaintenanceLocks {
+  readonly #parts: LockParts;
   readonly #members: readonly StoredMember[];
   /** The cluster that has refused last. */
   #refusedBy: string | undefined;
 
-  constructor(parts: TurnParts, members: readonly StoredMember[]) {
+  constructor(parts: LockParts, members: readonly StoredMember[]) {
     this.#parts = parts;
     this.#members = members;
   }
 
   /** Returns false if the host was in maintenance already. Throws FailureError. */
-  async take(wish: TurnWish, waiting: Waiting): Promise<boolean> {
-    const isChanged = await this.#insist((turns) => takeTurns(turns, wish), waiting);
+  async take(request: TurnWish, waiting: Waiting): Promise<boolean> {
+    const isChanged = await this.#insist((locks) => takeTurns(locks, request), waiting);
     await this.#awaitReports(true, waiting);
     return isChanged;
   }
 
   /** Returns false if the host was not in maintenance. Throws FailureError. */
   async release(isForced: boolean, waiting: Waiting): Promise<boolean> {
-    const isChanged = await this.#insist((turns) => releaseTurns(turns, isForced), waiting);
+    const isChanged = await this.#insist((locks) => releaseTurns(locks, isForced), waiting);
     await this.#awaitReports(false, waiting);
     return isChanged;
   }
 
-  async #insist(attempt: (turns: NodeTurn[]) => Promise<TurnResult>, { waitMs, signal, report }: Waiting) {
-    const turns = this.#members.map((member) => this.#turnOf(member));
-    const result = await keepTrying(() => attempt(turns), {
+  async #insist(attempt: (locks: NodeTurn[]) => Promise<TurnResult>, { waitMs, signal, report }: Waiting) {
+    const locks = this.#members.map((member) => this.#lockOf(member));
+    const result = await keepTrying(() => attempt(locks), {
       waitMs,
       nowMs: this.#parts.nodes.clock,
       pause: ({ reason }) => {
@@ -101,7 +101,7 @@ export class HostTurns {
       );
   }
 
-  #turnOf(member: StoredMember): NodeTurn {
+  #lockOf(member: StoredMember): NodeTurn {
     const { agents, status } = this.#parts.nodes;
     const about = { forNodeId: member.nodeId, timeoutMs: TURN_CALL_MS } as const;
     const noted = (result: TurnResult) => {
@@ -109,11 +109,11 @@ export class HostTurns {
       return result;
     };
     return {
-      take: async (wish) =>
+      take: async (request) =>
         noted(
           (await this.#obstacleIn(member.clusterId)) ??
             (await this.#ask(member, ({ hostId, nodeId }) =>
-              agents.call(hostId, 'takeTurn', { nodeId, ...about, ...wish }),
+              agents.call(hostId, 'takeTurn', { nodeId, ...about, ...request }),
             )),
         ),
       release: async (isForced, turnId) =>
@@ -143,6 +143,6 @@ export class HostTurns {
 
   /** Asks the node itself if it works, or else another. */
   #ask({ clusterId, nodeId }: StoredMember, call: (asked: MemberStatus) => Promise<TurnResult>): Promise<TurnResult> {
-    return askForTurn(this.#parts.nodes.status(clusterId), call, (one) => one.nodeId === nodeId);
+    return askForLock(this.#parts.nodes.status(clusterId), call, (one) => one.nodeId === nodeId);
   }
 }

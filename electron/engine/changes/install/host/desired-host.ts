@@ -3,7 +3,7 @@ import type { StoredCluster, StoredHost, StoredMember } from '../../../state/sto
 import type { NodeKeyFiles, SeedFile } from '../plan/desired.ts';
 
 /** The wanted state of a host for one node. */
-export interface HostWish {
+export interface DesiredHost {
   readonly intent: 'present' | 'gone';
   readonly host: StoredHost;
   readonly cluster: StoredCluster;
