@@ -2,8 +2,11 @@
 import { expect, it, onTestFinished } from 'vitest';
 import type { Action } from '../../../contract/actions.ts';
 import { nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
+import { unfinishedOf } from '../../monitoring/status/unfinished.ts';
+import { ClusterKeys } from '../../state/certificates/cluster-keys.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
+import { abandonIn } from '../members/leftovers.ts';
 import type { Outcome, RunnerContext } from '../runner/change.ts';
 import { presentFacts } from '../runner/consent.ts';
 import { fleetContext } from '../runner/fleet-under-test.ts';
@@ -99,6 +102,17 @@ it('the same action shows and does only what an interrupted one has left, and al
   expect((await previewAction(parts, restart)).runs).toHaveLength(2);
   expect((await previewAction(parts, { ...restart, nodeId: nodeIdOf(3) })).runs).toHaveLength(3);
   expect((await act(restart)).outcome).toBe('Two. Three.');
+  expect((await act(restart)).outcome).toBe('One. Two. Three.');
+});
+
+it('the status offers to continue or abandon an interrupted action', async () => {
+  const { parts, nodes, act } = await interrupted();
+  const storedChange = parts.store.getUnfinishedChange(clusterId);
+  expect(unfinishedOf({ ...nodes.status(), storedChange })).toMatchObject([
+    { advice: { remedies: [{ kind: 'continueChange', action: restart }, { kind: 'abandonChange' }] } },
+  ]);
+  parts.store.putCluster = () => undefined;
+  await abandonIn({ store: parts.store, keys: {} as ClusterKeys }, clusterId, []);
   expect((await act(restart)).outcome).toBe('One. Two. Three.');
 });
 

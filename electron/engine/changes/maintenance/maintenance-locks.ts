@@ -1,4 +1,4 @@
-/** Takes and releases the locks of a host's nodes. The nodes decide; the console only asks them. */
+/** Takes and releases the maintenance locks of a host's nodes. The nodes decide; the console only asks them. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { keepTrying, type NodeTurn, releaseTurns, takeTurns } from '../../../../cluster-node/contract/host-turn.ts';
 import {

@@ -64,7 +64,7 @@ function fleet(second: Partial<Identity> & { isOfLab?: boolean; isInMaintenance?
     if (failure !== null) throw new FailureError(failure);
     return steps.map(({ host, step }) => `${host}: ${step}`);
   };
-  return { state, reboot };
+  return { state, reboot, store: parts.store };
 }
 
 const whole = (...names: string[]) =>
@@ -113,6 +113,15 @@ test('all hosts are checked first, and each is rebooted once', async () => {
   const rows = (host: string) =>
     ['Enter maintenance', 'Run the command', 'Reboot', 'Catch up'].map((step) => `${host}: ${step}`);
   expect(await fleet().reboot(['a', 'b', 'a'])).toEqual(['a: Check', 'b: Check', ...rows('a'), ...rows('b')]);
+});
+
+test('a reboot continues after the progress that 0.3.0 stores, once', async () => {
+  const { state, reboot, store } = fleet();
+  const key = sha256(JSON.stringify([['a', 'b', 'c'].map(idOf), 'upgrade']));
+  store.putDocument('reboot', key, { atUnixMs: state.nowMs, progress: { [idOf('a')]: { bootId: 'a', isDone: true } } });
+  await reboot();
+  await reboot();
+  expect(state.did).toEqual(whole('b', 'c', 'a', 'b', 'c'));
 });
 
 test('a day after a failed run, no host is skipped', async () => {

@@ -118,7 +118,7 @@ async function remove(work: ClusterWork, member: StoredMember): Promise<void> {
   });
 }
 
-/** It takes no lock: the node stops only once it is no voter, and the leader refuses a removal that costs the quorum. */
+/** A removal takes no maintenance lock: the node stops only once it is no voter, and the leader refuses a removal that costs the quorum. */
 async function checkConsent({ parts, run, consent }: ClusterWork, member: StoredMember) {
   if (consent === undefined) return;
   const { clusterId } = consent;

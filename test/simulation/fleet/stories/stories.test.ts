@@ -10,3 +10,4 @@ await import('./restore.ts');
 await import('./rolling.ts');
 await import('./rotation.ts');
 await import('./slow.ts');
+await import('./unfinished.ts');

@@ -36,7 +36,7 @@ async function restartOfFirst(example: Example, away: number[] = []): Promise<st
   await restartOneByOne(cluster, { clusterId, nodes, away }, run).catch((error) =>
     happened.push(failureOf(error).kind),
   );
-  return happened.flatMap((what) => (what.endsWith('NodeRestart') ? [] : what.replace(' 1', '')));
+  return happened.flatMap((what) => (what.endsWith('Turn') ? [] : what.replace(' 1', '')));
 }
 
 it.for([1, 2])('does not wait where all of %i voters are needed', async (voters) => {
@@ -58,7 +58,7 @@ it('waits once for a leader, and not at all where too few nodes run', async () =
   expect(await restartOfFirst({ voters: 3, change: { ...apart, 2: down('stopped') } })).toEqual(['restarts']);
 });
 
-it('restarts each node within the node', async () => {
+it('restarts each node under the maintenance lock', async () => {
   const cluster = new ScriptedCluster({ voters: 3 });
   await restartOneByOne(cluster, { clusterId, nodes: [restartOf(cluster, 2), restartOf(cluster, 3)] }, run);
   expect(cluster.happened.join()).toBe('takeTurn,restarts 2,releaseTurn,takeTurn,restarts 3,releaseTurn');
@@ -87,7 +87,7 @@ it.for([true, false])('rolls back without restarting a node that the quorum need
   expect(message).toMatch(/previous files of .*node-2 were put back too, but take effect only with a restart/);
 });
 
-it('rolls back a node that the quorum can spare, within the node', async () => {
+it('rolls back a node that the quorum can spare, under the maintenance lock', async () => {
   expect((await rollback(5, { isSeen: true })).after).toEqual(['takeTurn', 'restarts 2', 'releaseTurn']);
 });
 
@@ -103,5 +103,5 @@ it('ends without a wait, a further restart or a rollback when it is stopped', as
   await expect(restartOneByOne(cluster, { clusterId, nodes }, { ...run, signal: stop.signal })).rejects.toThrow(
     'abort',
   );
-  expect(cluster.happened.filter((what) => !what.endsWith('NodeRestart'))).toEqual(['restarts 2']);
+  expect(cluster.happened.filter((what) => !what.endsWith('Turn'))).toEqual(['restarts 2']);
 });

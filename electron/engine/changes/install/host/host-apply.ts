@@ -124,7 +124,7 @@ export class HostApply {
     this.#looked = await planAgain(this.#parts, this.#desired, this.looked);
   }
 
-  /** The next look plans for this desired. */
+  /** The next check of the host plans for this desired state. */
   aimAt(desired: DesiredHost): void {
     this.#desired = desired;
   }

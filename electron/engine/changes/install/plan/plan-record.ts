@@ -66,12 +66,14 @@ export type PlanRecord = z.infer<typeof planRecordSchema>;
 
 export function plannedOnHost(
   host: { hostId: string; name: string },
-  looked: { desired: readonly Resource[]; observed: ObservedHost; steps: readonly HostStep[] },
+  looked: { resources: readonly Resource[]; observed: ObservedHost; steps: readonly HostStep[] },
 ): PlannedOnHost {
   return {
     hostId: host.hostId,
     host: host.name,
-    seen: Object.fromEntries(looked.desired.map((resource) => [targetOf(resource), seenOf(resource, looked.observed)])),
+    seen: Object.fromEntries(
+      looked.resources.map((resource) => [targetOf(resource), seenOf(resource, looked.observed)]),
+    ),
     steps: looked.steps.map(({ resource, change, diff, why }) => ({
       phase: resource.phase,
       kind: resource.kind,

@@ -1,0 +1,82 @@
+import { join } from 'node:path';
+import { describe, expect } from 'vitest';
+import { consentToRestarts } from '../../../../electron/contract/consent.ts';
+import type { SettingsChange } from '../../../../electron/contract/settings.ts';
+import type { Desk } from './desk.ts';
+import { saying, story } from './story.ts';
+
+async function replacement(ann: Desk, from: number, to: number) {
+  const { nodeId } = await ann.nodeOn(from);
+  const usual = { peerPort: null, clientPort: null, dataFolder: null };
+  return { kind: 'replace', clusterId: ann.clusterId, nodeId, hostId: ann.hostId(to), ...usual } as const;
+}
+
+const configure = ({ calls, clusterId }: Desk, settings: SettingsChange) =>
+  calls.clusters.configure({ clusterId, heartbeatMs: 500, electionTimeoutMs: 1500, settings });
+
+describe('what is unfinished', () => {
+  story('is continued as the replacement that it was, without the steps that are done', async (ann) => {
+    const change = await replacement(ann, 2, 4);
+    await ann.killedAt('Catch up', ann.changeMembers(change, 'node-2'));
+    expect((await ann.view()).change?.remedies).toMatchObject([
+      { kind: 'replaceNode', node: 'node-2', host: 'host-4' },
+      { kind: 'abandonChange' },
+    ]);
+    expect((await ann.calls.clusters.previewMembers(change)).runs).not.toContainEqual(saying('as a learner'));
+    await ann.done(ann.changeMembers(change, 'node-2'));
+    expect((await ann.whole()).quorum.voters).toBe(3);
+  });
+
+  story('has not failed after a stop, and is mended as advised after a host was emptied', async (ann, stage) => {
+    await configure(ann, { maxTxnOps: 300 });
+    const begun = ann.apply();
+    await ann.reaches('Catch up', begun);
+    expect(await ann.calls.operations.stop(await begun)).toMatchObject({ state: 'unknown' });
+    expect((await ann.calls.clusters.shared({ clusterId: ann.clusterId })).record?.result).toBe('inProgress');
+    stage.empty(3);
+    await ann.view(({ change, quorum }) => change?.remedies?.[0]?.kind === 'replaceNode' && quorum.working === 2);
+    await ann.done(ann.changeMembers(await replacement(ann, 3, 3), 'node-3'));
+    await ann.done(ann.apply());
+    await ann.whole();
+  });
+
+  story('leaves a remedy for an emptied host when a restore is abandoned', async (ann, stage) => {
+    const path = join(stage.folder, 'backup');
+    await ann.done(ann.calls.backups.take({ clusterId: ann.clusterId, path, force: true, why: null }));
+    stage.empty(3);
+    await ann.killedAt('Begin the generation', ann.restore({ kind: 'backup', path }));
+    await ann.done(ann.abandon());
+    await ann.view(({ wayOut, quorum }) => wayOut?.remedies?.[0]?.kind === 'replaceNode' && quorum.working === 2);
+    await ann.done(ann.changeMembers(await replacement(ann, 3, 3), 'node-3'));
+    await ann.whole();
+  });
+});
+
+describe('the quota', () => {
+  story('is raised with a host down only if the outage is accepted', async (ann, stage) => {
+    await configure(ann, { quotaBytes: 32 << 20 });
+    await ann.done(ann.apply());
+    stage.growStore(48 << 20);
+    stage.powerOff(3);
+    const view = await ann.view(({ quorum, health }) => quorum.working === 2 && health.level === 'bad');
+    await configure(ann, { quotaBytes: 64 << 20 });
+    const pids = () => stage.nodes.running().map(({ pid }) => pid);
+    const before = pids();
+    expect((await ann.failure(ann.apply()))?.message).toContain('not all nodes were restarted');
+    expect(pids()).toEqual(before);
+    const plan = await ann.plan();
+    expect(plan.warnings).toContainEqual(saying('each restart takes the quorum'));
+    await ann.ended(
+      ann.calls.clusters.apply({ name: view.name, plan: null, why: null, consent: consentToRestarts(view, plan) }),
+    );
+    await stage.put(1, 'again');
+  });
+
+  story('fails an apply after which puts are refused', async (ann, stage) => {
+    await configure(ann, { quotaBytes: 32 << 20 });
+    const begun = ann.apply();
+    await ann.reaches('Lock', begun);
+    stage.growStore(48 << 20);
+    expect(await ann.failure(begun)).toMatchObject({ kind: 'notServing', nextStep: saying('Raise the quota') });
+  });
+});
