@@ -158,10 +158,10 @@ it('reads a step back that got no answer, and says which steps were made when on
   await expect(make(enable)).rejects.toMatchObject({
     failure: { kind: 'changeUnknown' },
     message: expect.stringMatching(
-      /^Done: Add the user root.* Not confirmed: Give the user root the role root\. NodeRestart/,
+      /^Done: Add the user root.* Not confirmed: Give the user root the role root\. Turn/,
     ) as string,
   });
-  expect((await make(enable)).outcome).toBe('Done: Give the user root the role root. NodeRestart authentication on.');
+  expect((await make(enable)).outcome).toBe('Done: Give the user root the role root. Turn authentication on.');
 });
 
 it.each<[AccessChange, RegExp]>([

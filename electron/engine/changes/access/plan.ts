@@ -34,7 +34,7 @@ function draftOf(rules: Rules, change: AccessChange): Draft {
       return enabling(rules, change);
     case 'authDisable':
       return {
-        title: 'NodeRestart authentication off',
+        title: 'Turn authentication off',
         steps: rules.isEnabled ? [step.setEnabled(false)] : [],
         warnings: [
           rules.isEnabled &&
@@ -114,7 +114,7 @@ function draftOf(rules: Rules, change: AccessChange): Draft {
 function enabling(rules: Rules, { hasPassword }: Of<'authEnable'>): Draft {
   const root = userIn(rules, ROOT);
   return {
-    title: 'NodeRestart authentication on',
+    title: 'Turn authentication on',
     steps: [
       ...(root === undefined ? [step.addUser(ROOT, hasPassword)] : []),
       ...(root?.roles.includes(ROOT) ? [] : [step.grantRole(ROOT, ROOT)]),

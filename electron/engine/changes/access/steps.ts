@@ -19,7 +19,7 @@ export const roleIn = ({ roles }: Rules, name: string) => roles.find((role) => r
 
 export function setEnabled(isEnabled: boolean): Step {
   return {
-    text: `NodeRestart authentication ${isEnabled ? 'on' : 'off'}.`,
+    text: `Turn authentication ${isEnabled ? 'on' : 'off'}.`,
     send: (client) => client.auth(isEnabled ? 'AuthEnable' : 'AuthDisable', pb.AuthEnableRequest.encode({})),
     after: (rules) => ({ ...rules, isEnabled }),
     isDone: (rules) => rules.isEnabled === isEnabled,

@@ -3,7 +3,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import type { Action } from '../../../contract/actions.ts';
 import { nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
 import { unfinishedOf } from '../../monitoring/status/unfinished.ts';
-import { ClusterKeys } from '../../state/certificates/cluster-keys.ts';
+import type { ClusterKeys } from '../../state/certificates/cluster-keys.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { abandonIn } from '../members/leftovers.ts';

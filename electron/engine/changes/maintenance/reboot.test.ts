@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import type { Identity } from '../../state/computer/identity.ts';
 import { FailureError } from '../../state/failures/failure.ts';
+import { sha256 } from '../install/host/look.ts';
 import { fleetContext } from '../runner/fleet-under-test.ts';
 import { beginChange } from '../runner/runner.ts';
 import { type RebootHost, type RebootParts, reboot as rebootChange } from './reboot.ts';

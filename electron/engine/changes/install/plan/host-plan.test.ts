@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type GoneInput, goneFromHost, residueIn } from './gone.ts';
 import { planHost, targetOfStep } from './host-plan.ts';
-import { resources: desired, HostUnderTest, nodeId, placeOf } from './host-under-test.ts';
+import { desired, HostUnderTest, nodeId, placeOf } from './host-under-test.ts';
 import { canonicalPlan, plannedOnHost, whatChanged } from './plan-record.ts';
 import { undoOf } from './undo.ts';
 
