@@ -147,9 +147,9 @@ export async function agreeToRestarts(given: Consent, cluster: ClusterView): Pro
 export async function agreeToPlan(given: Consent, cluster: ClusterView, plan: ClusterPlan) {
   if (hasRestarts(plan)) await agreeToRestarts(given, cluster);
   const costs = plan.stopsWrites ? plan.warnings : (plan.losses ?? []);
-  if (given.yes || given.plan) note(...costs.map((cost) => `  note: ${cost}`));
-  else if (costs.length > 0)
-    await agree(given, { what: costs.join(' '), way: plan.stopsWrites ? 'question' : 'warning' });
+  // A plan's hash covers its settings, but not how many nodes work.
+  if (given.yes || (given.plan && !plan.stopsWrites)) note(...costs.map((cost) => `  note: ${cost}`));
+  else if (costs.length > 0) await agree(given, { what: costs.join(' ') });
   return consentToRestarts(cluster, plan);
 }
 

@@ -28,7 +28,7 @@ export const abandon: ActionKind<ActionOf<'abandon'>> = {
   words: () => ({ run: 'Abandon' }),
   alias: 'give up cancel undo unfinished',
   offers: (status) =>
-    (isBesideKeys(status) || keysGivenUp(status) !== null) && whyOrderStays(status).length === 0
+    (hasMoreThanKeys(status) || keysGivenUp(status) !== null) && whyOrderStays(status).length === 0
       ? [{ kind: 'abandon', clusterId: status.cluster.clusterId }]
       : [],
   already: (status) =>
@@ -53,6 +53,13 @@ export const abandon: ActionKind<ActionOf<'abandon'>> = {
     const { name: cluster } = status.cluster;
     const isOfKeys = keysGivenUp(status) !== null;
     await port.abandon(clusterId, isOfKeys ? 'certificates' : joiningOf(status).map(({ nodeId }) => nodeId));
+    if (
+      !status.cluster.lastApplied &&
+      unfinishedOf(status)
+        .map(({ kind }) => kind)
+        .join() === 'steps'
+    )
+      return effectsOf(status).join(' ');
     run.recommend([
       { kind: 'showPlan', cluster },
       { kind: 'applyPlan', cluster },
@@ -62,18 +69,19 @@ export const abandon: ActionKind<ActionOf<'abandon'>> = {
   },
 };
 
-const isBesideKeys = (status: ClusterStatus) => unfinishedOf(status).some(({ kind }) => kind !== 'certificates');
+const hasMoreThanKeys = (status: ClusterStatus) => unfinishedOf(status).some(({ kind }) => kind !== 'certificates');
 
 function identify(status: ClusterStatus): string {
   const { members, cluster } = status;
   if (hasOrder(status)) return `order ${cluster.order?.generation.startedAtUnixMs ?? cluster.lifecycle}`;
   const nodeIds = [...joiningOf(status), ...members.filter(({ moving }) => moving)].map(({ nodeId }) => nodeId);
-  return keysGivenUp(status) ?? [...nodeIds, ...(cluster.lastApplied ? ['settings'] : [])].join(' ');
+  const steps = status.storedChange?.skipsDone ? [status.storedChange.title] : [];
+  return keysGivenUp(status) ?? [...nodeIds, ...steps, ...(cluster.lastApplied ? ['settings'] : [])].join(' ');
 }
 
 /** Clients may have new files already, so a replacement of certificates is never given up along with another change. */
 function isOnlyKeys(status: ClusterStatus): boolean {
-  return !isBesideKeys(status) && status.cluster.lastApplied === undefined;
+  return !hasMoreThanKeys(status) && status.cluster.lastApplied === undefined;
 }
 
 function keysGivenUp(status: ClusterStatus): Abandoned | null {

@@ -61,7 +61,7 @@ interface Description<A extends Action> {
   consequence(status: ClusterStatus, action: A): Draft;
   /** If another change does the work: what the steps of its plan say. */
   runs?(port: OtherChanges, status: ClusterStatus): Consequence['runs'] | Promise<Consequence['runs']>;
-  /** What it touches besides the nodes that its steps stop. Several steps touch the whole cluster. */
+  /** What it touches besides the nodes that its steps stop. Several steps touch all nodes and the leader. */
   touches?(action: A, status: ClusterStatus): Pick<Touches, 'changes' | 'needs'> | 'all';
   /** The action may run even while another operation or another console is changing the cluster. */
   readonly waitsForNobody?: true;

@@ -37,7 +37,7 @@ interface Facts {
 
 const act: Change<Action, Facts, ActionContext> = {
   name: 'action',
-  refusesConflicts: true,
+  conflictsAsRefused: true,
   observe({ faults, store }: { faults: Pick<FaultPort, 'observed'>; store: FleetStore }, action) {
     const observed = faults.observed(action.clusterId);
     const status = clusterStatusOf(observed);
@@ -75,8 +75,8 @@ const act: Change<Action, Facts, ActionContext> = {
       nodeId: 'nodeId' in action ? action.nodeId : 'target' in action ? action.target : null,
       refusals: first === undefined ? [] : [advice(first, ...(consequence.remedies ?? [])), ...more],
       consent: checked,
-      touches: hasSeveral ? undefined : touchesOf(status, action),
-      resume: hasSeveral ? { order, skipsDone: true } : undefined,
+      touches: hasSeveral ? { changes: ['nodes', 'leader'] } : touchesOf(status, action),
+      resume: hasSeveral ? { key: cluster.clusterId, order, skipsDone: true } : undefined,
       unfinished: 'judged',
       lock: waitsForNobody ? 'ignore' : hasSeveral ? 'majority' : 'respect',
       steps,

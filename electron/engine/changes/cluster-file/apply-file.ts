@@ -17,7 +17,7 @@ import { type FileFacts, observeFile, showPlan } from './plan-file.ts';
 /** The call fails with `badClusterFile`, `refused`, `stalePlan`, `notConfirmed` or `notAgreed`, before any change. */
 export const applyFile: Change<FileOrder, FileFacts, FileParts, null> = {
   name: 'clusterFile',
-  refusesConflicts: true,
+  conflictsAsRefused: true,
   observe: observeFile,
   plan(order, facts) {
     const { cluster, steps } = facts;

@@ -24,7 +24,7 @@ export function applyStep(
     title,
     runs,
     stopsWrites,
-    warnings: stopsWrites ? [`Writes stop while nodes restart, because the quorum of ${name} needs all of them.`] : [],
+    warnings: stopsWrites ? [`Writes stop while nodes restart, because the quorum of ${name} can spare none.`] : [],
     async begin(work) {
       const { parts, run } = work;
       const settings = settingsChangeTo(file.settings.settings);

@@ -69,7 +69,7 @@ export const reboot: Change<RebootRequest, { hosts: HostFacts[]; before: Progres
       cluster: null,
       lock: 'ignore',
       touches: { reserves: order.hostIds, changes: ['nodes'] },
-      resume: { key: keyOf(order), hosts: progress },
+      resume: { key: keyOf(order), progress },
       steps: [
         ...left.filter(({ hostId }) => !(hostId in before)).map((host) => stepsOn(host, order)('Check', check)),
         ...left.flatMap((host, at) => rebootOf(host, order, progress).map((step) => continued(step, left.slice(at)))),

@@ -28,7 +28,7 @@ function changeOf(
 ): Change<MembersOrder, MembersFacts, ProvisioningParts> {
   return {
     name,
-    refusesConflicts: true,
+    conflictsAsRefused: true,
     observe: observeMembers,
     plan: (_, facts) => planOf(facts, sequenceOf(facts)),
   };
@@ -45,7 +45,8 @@ function planOf(facts: MembersFacts, sequence: Sequence): Plan<ProvisioningParts
     title,
     cluster,
     nodeId: member?.nodeId ?? null,
-    resume: { order: remedyFor(facts) },
+    // The desired state does not say which node the new one is to replace.
+    resume: 'hostId' in change ? { key: cluster.clusterId, order: remedyFor(facts) } : undefined,
     // If another console has changed the cluster, all other refusals may rest on outdated knowledge.
     ...(behind === null ? { refusals: [...refusals, ...ofKey] } : { refusals: [behind], unfinished: 'judged' }),
     warnings,

@@ -101,7 +101,8 @@ function headOf(cluster: StoredCluster, survivors: readonly string[]) {
     cluster,
     confirms: { name, refusal: `Recovering ${name} may lose acknowledged writes; its name was not repeated.` },
     lock: { nodeIds: survivors },
-    ...keepsOrder,
+    unfinished: keepsOrder.unfinished,
+    touches: keepsOrder.touches,
   } as const;
 }
 

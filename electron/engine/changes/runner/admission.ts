@@ -55,10 +55,10 @@ export function withConflicts(parts: Looking<RunnerContext>, plan: AnyOutline, {
   const running = conflictOf(parts.operations, { ...plan, askedBy: request.askedBy });
   const isJudged = plan.unfinished || cluster === null || parts.store.getCluster(cluster.clusterId) === null;
   const unfinished = isJudged ? null : orderInTheWay(parts.nodes.status(cluster.clusterId));
-  const conflicts = change.refusesConflicts
+  const conflicts = change.conflictsAsRefused
     ? [running && sayRunning(running), unfinished]
     : [running && busy(running, cluster), unfinished && unfinishedChange(unfinished)];
-  return { ...plan, refusals: [...conflicts.filter((one) => one !== null), ...refusals] };
+  return { ...plan, refusals: [...new Set([...conflicts.filter((one) => one !== null), ...refusals])] };
 }
 
 type Shown = Pick<AnyOutline, 'title' | 'refusals' | 'warnings'> & { readonly steps: readonly Step<never>[] };
@@ -85,8 +85,8 @@ export function admit(parts: RunnerContext, plan: AnyOutline, accepted: Accepted
   const { consent: given, acceptOutage, confirmName } = accepted;
   const status = () => parts.nodes.status(cluster?.clusterId ?? '');
   // Nobody should be asked to accept the loss of a plan that they have not seen.
-  const asksForMore = refusal instanceof FailureError && refusal.failure.kind === 'lossNotAccepted';
-  if (consent && (refusal === undefined || asksForMore)) refuseOutdated(given, status(), consent);
+  const isLossRefusal = refusal instanceof FailureError && refusal.failure.kind === 'lossNotAccepted';
+  if (consent && (refusal === undefined || isLossRefusal)) refuseOutdated(given, status(), consent);
   if (refusal !== undefined) throw refusal instanceof FailureError ? refusal : refusedBy(previewOfPlan(plan));
   const planned = consentToStops(consent);
   if (planned?.outage && acceptOutage === false)

@@ -37,7 +37,7 @@ export interface Change<Order, Facts, Context extends RunnerContext, Cluster = S
     readonly row?: { readonly step: string; detail(facts: Facts): string };
   };
   /** Scripts expect its conflicts to have the kind `refused`, not `busy` or `unfinishedChange`. */
-  readonly refusesConflicts?: true;
+  readonly conflictsAsRefused?: true;
 }
 
 /** A context without the means to change a host: changing scripts, agents, root's shell and the lock. */
@@ -67,10 +67,10 @@ export interface Plan<Context extends RunnerContext, Cluster = StoredCluster> {
   readonly touches?: Touches | undefined;
   /**
    * Missing: an unfinished restore, recovery or destruction refuses the plan. `judged`: the plan has judged that itself.
-   * `ends`: that too, and its success finishes the restore or recovery.
+   * `ends`: like `judged`, and its success finishes the restore or recovery.
    */
   readonly unfinished?: 'judged' | 'ends' | undefined;
-  /** Missing: the desired state says what is left after an interruption. */
+  /** What to store for an interruption. Missing: the desired state says what is left. */
   readonly resume?: Resume | undefined;
   /**
    * `byStep`: a step takes the lock of a majority. `respect`: takes no lock, but fails while another console holds it.
@@ -87,11 +87,9 @@ export interface Plan<Context extends RunnerContext, Cluster = StoredCluster> {
 }
 
 /** What the runner stores after each step, until the change has succeeded. */
-interface Resume extends Partial<Pick<UnfinishedChange, 'order' | 'skipsDone' | 'done'>> {
-  /** Missing: the cluster's id. */
-  readonly key?: string;
-  /** The steps of a reboot add to it. */
-  readonly hosts?: UnfinishedChange['progress'];
+interface Resume extends Partial<Pick<UnfinishedChange, 'order' | 'skipsDone' | 'done' | 'progress'>> {
+  /** The cluster's id, or a digest of the order for a change of hosts. */
+  readonly key: string;
 }
 
 type Outline<Context extends RunnerContext, Cluster> = Omit<Plan<Context, Cluster>, 'outcome'>;

@@ -31,13 +31,13 @@ export interface Claimant {
 
 export function isConflict({ cluster, touches = {}, askedBy }: Claimant, other: RunningOperation): boolean {
   const { needs, hostId, reserves = [] } = touches;
-  const isThere = [other.clusterId, ...other.reserves].some(
+  const sharesPlace = [other.clusterId, ...other.reserves].some(
     (id) => id && [cluster?.clusterId, hostId, ...reserves].includes(id),
   );
   const isChanged = (part: ClusterPart) =>
     other.changes.includes(part) || (part.startsWith('node ') && other.changes.includes('nodes'));
   const endsLab = other.kind === 'labDown' && cluster?.origin === 'lab';
-  return (isThere || endsLab) && other.operationId !== askedBy && (needs?.some(isChanged) ?? true);
+  return (sharesPlace || endsLab) && other.operationId !== askedBy && (needs?.some(isChanged) ?? true);
 }
 
 /** The oldest running operation that is in the way. */

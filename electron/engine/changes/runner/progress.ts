@@ -11,10 +11,14 @@ const keyOf = ({ title, says, saysOnHosts = says }: { title: string; says?: unkn
 export function withoutDoneSteps({ store, nodes }: Looking<RunnerContext>, plan: AnyPlan): AnyPlan {
   const { cluster, resume, warnings = [] } = plan;
   const stored = cluster && resume?.skipsDone && unfinishedChangeOf(store, cluster.clusterId, nodes.clock());
-  if (!stored || stored.title !== plan.title) return plan;
+  if (!stored || stored.done.length === 0 || stored.title !== plan.title) return plan;
   if (stored.consent && otherCluster(stored.consent, nodes.status(cluster.clusterId)).length > 0) return plan;
   const unmatched = [...stored.done];
-  const isOpen = (key: string) => !unmatched.includes(key) || void unmatched.splice(unmatched.indexOf(key), 1);
+  const isOpen = (key: string) => {
+    const at = unmatched.indexOf(key);
+    if (at >= 0) unmatched.splice(at, 1);
+    return at < 0;
+  };
   return {
     ...plan,
     steps: plan.steps.slice(plan.steps.map(keyOf).findIndex(isOpen)),
@@ -23,21 +27,21 @@ export function withoutDoneSteps({ store, nodes }: Looking<RunnerContext>, plan:
   };
 }
 
-/** Call the returned function after each step. */
-export function trackProgress({ parts, consent }: AnyWork, { title, cluster, resume }: AnyOutline) {
+/** Call the returned function with null before the first change, and with each step after it. */
+export function trackProgress({ parts, consent }: AnyWork, { title, resume }: AnyOutline) {
   const done = [...(resume?.done ?? [])];
-  return (step: Step<AnyWork>): void => {
+  return (step: Step<AnyWork> | null): void => {
     if (resume === undefined) return;
-    const { key = cluster?.clusterId ?? title, order, skipsDone = false, hosts } = resume;
-    done.push(keyOf(step));
+    const { key, order, skipsDone = false, progress } = resume;
+    if (step) done.push(keyOf(step));
     const atUnixMs = parts.clock();
-    parts.store.putUnfinishedChange(key, { title, order, consent, skipsDone, done, progress: hosts, atUnixMs });
+    parts.store.putUnfinishedChange(key, { title, order, consent, skipsDone, done, progress, atUnixMs });
   };
 }
 
 /** After the change has succeeded, and the hosts have that on record. */
-export function finish(store: FleetStore, { title, cluster, resume, unfinished }: AnyOutline): void {
-  if (resume) store.putUnfinishedChange(resume.key ?? cluster?.clusterId ?? title, null);
+export function finish(store: FleetStore, { cluster, resume, unfinished }: AnyOutline): void {
+  if (resume) store.putUnfinishedChange(resume.key, null);
   if (cluster && unfinished === 'ends') store.putCluster({ ...store.cluster(cluster.clusterId), order: undefined });
 }
 

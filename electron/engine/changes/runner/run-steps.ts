@@ -22,8 +22,9 @@ export async function runSteps(
     if (step.risk !== 'none') {
       run.signal.throwIfAborted();
       if (!isChanging) await beforeFirstChange(work, plan);
-      isChanging = true;
       if (takesLock(lock) && lock !== 'byStep') await claim.take();
+      if (!isChanging) noteProgress(null);
+      isChanging = true;
     }
     await step.checkConsent?.(work);
     if ((await runStep(work, step)) === UNKNOWN) return;

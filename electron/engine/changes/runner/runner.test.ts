@@ -68,7 +68,7 @@ function lockFor(run: Lock['run']): Lock {
   return lock;
 }
 
-type Part = Partial<Plan<RunnerContext>> & { refusesConflicts?: true };
+type Part = Partial<Plan<RunnerContext>> & { conflictsAsRefused?: true };
 const step = (
   title: string,
   risk: Step<Work<RunnerContext>>['risk'],
@@ -98,7 +98,7 @@ async function run(order: Part, accepted: Accepted = {}): Promise<Operation> {
     (
       await beginChange(
         parts,
-        { ...change, ...(order.refusesConflicts && { refusesConflicts: true }) },
+        { ...change, ...(order.conflictsAsRefused && { conflictsAsRefused: true }) },
         { ...accepted, order },
       )
     ).operationId,
@@ -232,25 +232,25 @@ describe('the call fails, and nothing happens,', () => {
     const { operationId } = other();
     expect(await refusal({})).toMatchObject({ kind: 'busy', message: 'orders is being worked on: Back up.' });
     expect(await refusal({ touches: { needs: ['node n-1'] } })).toMatchObject({ kind: 'busy' });
-    expect(await refusal({ refusesConflicts: true, refusals: ['No.'] })).toMatchObject({
+    expect(await refusal({ conflictsAsRefused: true, refusals: ['No.'] })).toMatchObject({
       kind: 'refused',
       message: '"Back up" is still running; wait for its end. No.',
     });
     expect(await refusal({ touches: { needs: ['data'] } })).toBeNull();
-    expect(await refusal({ refusesConflicts: true }, { askedBy: operationId })).toBeNull();
+    expect(await refusal({ conflictsAsRefused: true }, { askedBy: operationId })).toBeNull();
   });
 
   it('while its lab is taken down, but not beside work on other clusters', async () => {
     other({ clusterId: 'c-00000009' });
     other({ kind: 'labDown' });
     expect(await refusal({ cluster: { ...stored, origin: 'lab' } })).toMatchObject({ kind: 'busy' });
-    expect(await refusal({ refusesConflicts: true })).toBeNull();
+    expect(await refusal({ conflictsAsRefused: true })).toBeNull();
   });
 
   it('beside an unfinished order, unless the plan has judged that', async () => {
     lifecycle = 'destroying';
     expect(await refusal({})).toMatchObject({ kind: 'unfinishedChange', nextStep: expect.stringContaining('Destroy') });
-    expect(await refusal({ refusesConflicts: true })).toMatchObject({ kind: 'refused' });
+    expect(await refusal({ conflictsAsRefused: true })).toMatchObject({ kind: 'refused' });
     expect(await refusal({ unfinished: 'judged' })).toBeNull();
   });
 

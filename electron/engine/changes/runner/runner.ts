@@ -100,10 +100,12 @@ function underLock(
         name,
         planned.plan,
       );
-      await claim.succeed(resultOf(outcome).detail).catch((error: unknown) => fail(work, planned.plan, { error }));
+      const { detail } = resultOf(outcome);
+      const stoppedPuts = checkPuts(detail);
+      if (!stoppedPuts) await claim.succeed(detail).catch((error: unknown) => fail(work, planned.plan, { error }));
       // Last of all: from here on, the same command is a new order.
       if (typeof outcome === 'string') finish(parts.store, planned.plan);
-      checkPuts(resultOf(outcome).detail);
+      if (stoppedPuts) throw stoppedPuts;
       return outcome;
     } catch (error) {
       const cause = claim.loss ?? error;

@@ -75,7 +75,7 @@ function setUp() {
       cluster: null,
       lock: 'ignore',
     } as const;
-    const all = { name: 'sequence', refusesConflicts: true as const, observe: () => null, plan: () => whole };
+    const all = { name: 'sequence', conflictsAsRefused: true as const, observe: () => null, plan: () => whole };
     return parts.operations.settled((await beginChange(parts, all, { order: null, why: 'a file' })).operationId);
   };
   return { parts, happened, sequence, writes: () => note('writes') };

@@ -9,20 +9,21 @@ import { type AnyOutline, type RunnerContext } from './change.ts';
 const isFull = ({ observation }: MemberStatus) =>
   observation?.sample?.activeAlarms.some(({ kind }) => kind === 'memoryShort');
 
-/** Call it before the change, and the returned function after it. That throws FailureError `notServing`. */
-export function watchPuts({ store, nodes }: RunnerContext, { cluster, touches }: AnyOutline): (done: string) => void {
+/** Call it before the change, and the returned function after it. null: the change has not stopped puts. */
+export function watchPuts({ store, nodes }: RunnerContext, { cluster, touches }: AnyOutline) {
   const stored = cluster && store.getCluster(cluster.clusterId);
-  if (!stored || touches?.changes?.includes('members') === false) return () => undefined;
+  if (!stored || touches?.changes?.includes('members') === false) return () => null;
   const { clusterId, name } = stored;
   const before = nodes.status(clusterId).members.map(isFull);
-  const hasNews = touches?.changes?.includes('data') || stored.lifecycle !== 'provisioned' || stored.lastApplied;
-  const tookPuts = !before.includes(true) && (before.includes(false) || hasNews);
-  return (done) => {
-    const full = tookPuts && store.getCluster(clusterId) ? nodes.status(clusterId).members.filter(isFull) : [];
-    if (full.length === 0) return;
-    throw new FailureError({
+  // Nodes that were not heard count as fit only if the change brings them other data or settings.
+  const mayFill = touches?.changes?.includes('data') || stored.lifecycle !== 'provisioned' || stored.lastApplied;
+  const hadRoom = !before.includes(true) && (before.includes(false) || mayFill);
+  return (done: string): FailureError | null => {
+    const full = hadRoom && store.getCluster(clusterId) ? nodes.status(clusterId).members.filter(isFull) : [];
+    if (full.length === 0) return null;
+    return new FailureError({
       kind: 'notServing',
-      message: `${done} But puts are now refused at ${listed(full.map((one) => one.name))}: keys and history of ${name} exceed the quota.`,
+      message: `${done} But puts are refused at ${listed(full.map((one) => one.name))}: keys and history of ${name} exceed the quota.`,
       ...asNextStep(...nextStepsOf(nodes.status(clusterId))),
     });
   };

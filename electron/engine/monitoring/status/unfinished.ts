@@ -78,7 +78,7 @@ function unfinishedSetup(status: ClusterStatus): Unfinished[] {
 function unfinishedSteps(status: ClusterStatus): Advice[] {
   if (!status.storedChange?.skipsDone) return [];
   const { title, done, order } = status.storedChange;
-  const text = `“${title}” did not finish. Run it again to continue after step ${done.length}, or abandon it.`;
+  const text = `“${title}” did not finish. Run it again to continue with step ${done.length + 1}, or abandon it.`;
   return [advice(text, ...(order ? [order] : []), ...abandoning(status))];
 }
 

@@ -127,7 +127,7 @@ describe.each(places)('a plan in the %s place', (place) => {
     const shown = () => JSON.stringify(plannedOnHost({ hostId: 'h-aaaaaaaa', name: 'db1' }, of(host)));
     const of = (seen: HostUnderTest) => {
       const wanted = desired(place);
-      return { desired: wanted, observed: seen, steps: planHost(wanted, seen) };
+      return { resources: wanted, observed: seen, steps: planHost(wanted, seen) };
     };
     expect(shown()).toContain('peer.key');
     expect(shown()).not.toContain('peer key\\n');
@@ -170,7 +170,7 @@ describe('the hash of a plan', () => {
     const wanted = desired('system');
     return plannedOnHost(
       { hostId: 'h-aaaaaaaa', name: 'db1' },
-      { desired: wanted, observed: host, steps: planHost(wanted, host) },
+      { resources: wanted, observed: host, steps: planHost(wanted, host) },
     );
   };
   const text = (host: HostUnderTest) => canonicalPlan({ name: 'orders', draft: null, hosts: [planned(host)] });
