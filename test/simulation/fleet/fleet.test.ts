@@ -38,8 +38,3 @@ test('the sample kills consoles and checks writes', () => {
 test('a seed gives the same trace in a fresh thread and after other seeds', { timeout: WITHIN_MS }, async () => {
   expect(await seeds.run({ ...SAMPLE, count: 1 })).toEqual(outcomes.slice(0, 1));
 });
-
-test('a recovery that overlooks intact disks is found, whatever its preview says', { timeout: WITHIN_MS }, async () => {
-  const broken = await seeds.run({ ...SAMPLE, control: 'disksOverlooked' });
-  expect(broken.at(-1)?.violation?.invariant).toBe('acknowledged writes are kept');
-});

@@ -144,7 +144,9 @@ export function markAs(lifecycle: 'provisioning' | 'provisioned'): ClusterStep {
 }
 
 export function setLifecycle({ parts: { store }, cluster }: ClusterWork, lifecycle: StoredCluster['lifecycle']): void {
-  store.putCluster({ ...store.cluster(cluster.clusterId), lifecycle });
+  // The nodes of a new generation have the settings that were waiting.
+  const applied = lifecycle === 'provisioned' && { lastApplied: undefined };
+  store.putCluster({ ...store.cluster(cluster.clusterId), lifecycle, ...applied });
 }
 
 async function fenceNodes(rollout: Rollout, order: ReseedOrder, leftOut: readonly StoredMember[]): Promise<void> {

@@ -75,7 +75,7 @@ export function joining(facts: MembersFacts): Joining {
     start: {
       title: 'Start the new node',
       risk: 'changesHost',
-      says: `${host.name}: start it, and wait until it has caught up`,
+      says: `${host.name}: start the new node, and wait until it has caught up`,
       isDone: isRunning && votes,
       rows: [...rows.slice(-2), catchUp],
       async run({ parts: { nodes }, cluster: { clusterId }, run }) {

@@ -6,13 +6,13 @@ import { pino } from 'pino';
 import { onTestFinished } from 'vitest';
 import type { AnyConsent } from '../../../contract/consent.ts';
 import type { Failure } from '../../../contract/model.ts';
+import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { observedExample } from '../../monitoring/status/observed-example.ts';
 import { Audit } from '../../state/audit/audit.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { Operations } from '../../state/operations/operations.ts';
 import { storedClusterSchema } from '../../state/store/records.ts';
 import { FleetStore } from '../../state/store/store.ts';
-import { ScriptedCluster } from '../actions/cluster-under-test.ts';
 import { admit } from './admission.ts';
 import { type AnyOutline, type RunnerContext } from './change.ts';
 
@@ -33,7 +33,9 @@ export function fleetContext(clock = () => 1) {
 
 /** How the call would fail with this consent, once the name is typed. */
 export function callFailure(plan: Pick<AnyOutline, 'refusals' | 'consent'>, consent?: AnyConsent): Failure | undefined {
-  const parts = { nodes: new ScriptedCluster({ voters: 3 }) } as unknown as RunnerContext;
+  const parts = {
+    nodes: { status: () => clusterStatusOf(observedExample({ voters: 3 })) },
+  } as unknown as RunnerContext;
   try {
     return void admit(parts, { refusals: plan.refusals, consent: plan.consent } as AnyOutline, { consent });
   } catch (error) {

@@ -399,29 +399,3 @@ it('a success that cannot be recorded on the hosts is a failure, and the plan is
   expect(ended.failure?.kind).toBe('lockLost');
   expect(cluster.happened).toContain('is told');
 });
-
-describe('a slow change', () => {
-  const slow: Change<Part, null, RunnerContext> = {
-    ...change,
-    planLater: {
-      outline: () => change.plan({ steps: [step('checks', 'none')] }, null),
-      row: { step: 'Read', detail: () => 'all disks' },
-    },
-    observe: async () => (cluster.happened.push('reads'), null),
-  };
-  const runSlow = async (order: Part) =>
-    parts.operations.settled((await beginChange(parts, slow, { order })).operationId);
-
-  it('reads its facts within its operation, before it takes the lock', async () => {
-    expect(await runSlow({})).toMatchObject({ state: 'succeeded', steps: [{ step: 'Read', detail: 'all disks' }] });
-    expect(cluster.happened.join()).toBe('checks,reads,locks,writes,records Done.');
-  });
-
-  it.each<[string, Part]>([
-    ['refused', { refusals: ['No.'] }],
-    ['consentOutdated', { refusals: [failure('consentOutdated')] }],
-  ])('changes nothing if its plan says %s', async (kind, order) => {
-    expect((await runSlow(order)).failure?.kind).toBe(kind);
-    expect(cluster.happened.join()).toBe('checks,reads');
-  });
-});

@@ -1,4 +1,4 @@
-/** A sequence of changes. `happened` lists locks and steps in their order. */
+/** Sequences of changes, and changes that are planned later. `happened` lists locks and steps in their order. */
 import { expect, it } from 'vitest';
 import type { HostReader } from '../../hosts/port/host-port.ts';
 import { observedExample } from '../../monitoring/status/observed-example.ts';
@@ -7,6 +7,7 @@ import { storedClusterSchema } from '../../state/store/records.ts';
 import { ScriptedCluster } from '../actions/cluster-under-test.ts';
 import { awaitPart } from './await-part.ts';
 import { type Change, type Lock, type Plan, type RunnerContext, type Step, type Work } from './change.ts';
+import { outdated } from './data-consent.ts';
 import { fleetContext } from './fleet-under-test.ts';
 import { beginChange, runNested } from './runner.ts';
 
@@ -123,7 +124,7 @@ it('stops its part when it is stopped', async () => {
   expect(happened.join()).toBe('shares the lock,releases');
 });
 
-it('does not begin with refusals ', async () => {
+it('does not begin with refusals', async () => {
   const { happened, sequence, writes } = setUp();
   const plan = { cluster, steps: [part(writes)] };
   const obstacle = new FailureError({ kind: 'notConfirmed', message: 'No.', nextStep: 'Type it.' });
@@ -147,3 +148,27 @@ it('stops a part that begins after it was stopped', async () => {
   await sequence({ steps: [stops, part(looks)] });
   expect(wasStopped).toBe(true);
 });
+
+it.each([
+  [[], { state: 'succeeded', steps: [{ step: 'Read', detail: 'all disks' }] }, 'checks,reads,locks,writes'],
+  [['No.'], { failure: { kind: 'refused' } }, 'checks,reads'],
+  [[outdated('restore', 'orders', 'other data')], { failure: { kind: 'consentOutdated' } }, 'checks,reads'],
+])(
+  'a change that is planned later reads its facts in its operation, before the lock (%#)',
+  async (refusals, end, order) => {
+    const { parts, happened, writes } = setUp();
+    const checks = { title: 'Check', risk: 'none', run: () => happened.push('checks') } as const;
+    const later: typeof change = {
+      ...change,
+      planLater: {
+        outline: () => ({ ...change.plan([], null), steps: [checks] }),
+        row: { step: 'Read', detail: () => 'all disks' },
+      },
+      observe: () => (happened.push('reads'), null),
+      plan: () => ({ ...change.plan([writes], null), refusals }),
+    };
+    const { operationId } = await beginChange(parts, later, { order: [] });
+    expect(await parts.operations.settled(operationId)).toMatchObject(end);
+    expect(happened.join()).toBe(order);
+  },
+);

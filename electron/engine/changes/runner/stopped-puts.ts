@@ -10,14 +10,14 @@ const isFull = ({ observation }: MemberStatus) =>
   observation?.sample?.activeAlarms.some(({ kind }) => kind === 'memoryShort');
 
 /** Call it before the change, and the returned function after it. null: the change has not stopped puts. */
-export function watchPuts({ store, nodes }: RunnerContext, { cluster, touches }: AnyOutline) {
+export function watchPuts({ store, nodes }: RunnerContext, { kind, cluster, touches }: AnyOutline) {
   const stored = cluster && store.getCluster(cluster.clusterId);
   if (!stored || touches?.changes?.includes('members') === false) return () => null;
   const { clusterId, name } = stored;
-  const before = nodes.status(clusterId).members.map(isFull);
+  const before = new Set(nodes.status(clusterId).members.map(isFull));
   // Nodes that were not heard count as fit only if the change brings them other data or settings.
   const mayFill = touches?.changes?.includes('data') || stored.lifecycle !== 'provisioned' || stored.lastApplied;
-  const hadRoom = !before.includes(true) && (before.includes(false) || mayFill);
+  const hadRoom = kind === 'clusterRestore' || (!before.has(true) && (before.has(false) || mayFill));
   return (done: string): FailureError | null => {
     const full = hadRoom && store.getCluster(clusterId) ? nodes.status(clusterId).members.filter(isFull) : [];
     if (full.length === 0) return null;

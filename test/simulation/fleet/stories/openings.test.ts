@@ -1,5 +1,6 @@
 import { afterAll, expect, test } from 'vitest';
 import { startFleetSeeds } from '../fleet-seeds.ts';
+import { KNOWN_SEEDS } from '../known-seeds.ts';
 
 /** Nothing here waits for real time, so this only ends a simulation that hangs. */
 const options = { timeout: 900_000 };
@@ -29,4 +30,9 @@ test.for([
     begun = outcome?.seen[`begun ${step}`] ?? 0;
   }
   expect(begun).toBeGreaterThan(0);
+});
+test.for(seeds.controls)('the known seed of %s finds its harm, and passes with the guard', options, async (control) => {
+  const [seed, invariant] = KNOWN_SEEDS[control] ?? expect.fail('the control has no known seed');
+  expect(await seeds.run({ seed, count: 1, control })).toMatchObject([{ violation: { invariant } }]);
+  expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
 });

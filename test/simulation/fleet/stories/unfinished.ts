@@ -72,6 +72,16 @@ describe('the quota', () => {
     await stage.put(1, 'again');
   });
 
+  story('fails a restore that applies it, and also the way back', async (ann, stage) => {
+    const path = join(stage.folder, 'backup');
+    await ann.done(ann.calls.backups.take({ clusterId: ann.clusterId, path, force: true, why: null }));
+    await configure(ann, { quotaBytes: 8 << 20 });
+    expect((await ann.failure(ann.restore({ kind: 'backup', path })))?.kind).toBe('notServing');
+    expect((await ann.view()).lastApplied).toBeUndefined();
+    expect((await ann.calls.clusters.shared({ clusterId: ann.clusterId })).record?.result).toBe('failed');
+    expect((await ann.failure(ann.restore({ kind: 'setAside', generation: null })))?.kind).toBe('notServing');
+  });
+
   story('fails an apply after which puts are refused', async (ann, stage) => {
     await configure(ann, { quotaBytes: 32 << 20 });
     const begun = ann.apply();
