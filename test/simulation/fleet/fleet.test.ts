@@ -3,8 +3,8 @@ import { type FleetOutcome, type FleetSeeds, startFleetSeeds } from './fleet-see
 
 /** Nothing here waits for real time, so this only ends a simulation that hangs. */
 const WITHIN_MS = 900_000;
-/** One seed of each theme, and a slow day. */
-const SAMPLE = { seed: 1, count: 8, hasTrace: true };
+/** Every theme, and a slow day. */
+const SAMPLE = { seed: 1, count: 12, hasTrace: true };
 
 let seeds: FleetSeeds;
 let outcomes: FleetOutcome[];

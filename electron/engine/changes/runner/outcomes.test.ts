@@ -11,3 +11,8 @@ it('several outcomes are unknown if one of them is', () => {
   expect(resultOf(joined)).toEqual({ state: 'unknown', detail: 'Done. Perhaps.' });
   expect(resultOf(joinOutcomes(['One.', 'Two.']))).toEqual({ state: 'succeeded', detail: 'One. Two.' });
 });
+
+it('a failure stays as it is if no way on is known', () => {
+  const error = new Error('No.');
+  expect(midway(error, 'One is done.', null)).toBe(error);
+});

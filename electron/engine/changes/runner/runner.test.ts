@@ -338,13 +338,6 @@ describe('a failure', () => {
     ]);
   });
 
-  it('stays as it is if the plan knows no way on', async () => {
-    const steps = [step('a', 'none', { done: 'One is done.' }), fails(failure('noQuorum'))];
-    expect((await run({ steps, onFailure: (_, error, done) => midway(error, done, null) })).failure?.message).toBe(
-      'It is noQuorum.',
-    );
-  });
-
   it('claims nothing before anything was done', async () => {
     expect((await run({ steps: [fails(failure('noQuorum'))], ...saysWayOn })).failure).toMatchObject({
       nextStep: 'Look.',

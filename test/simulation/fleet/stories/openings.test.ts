@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import { afterAll, expect, test } from 'vitest';
 import { startFleetSeeds } from '../fleet-seeds.ts';
 import { KNOWN_SEEDS } from '../known-seeds.ts';
@@ -32,7 +33,7 @@ test.for([
   expect(begun).toBeGreaterThan(0);
 });
 test.for(seeds.controls)('the known seed of %s finds its harm, and passes with the guard', options, async (control) => {
-  const [seed, invariant] = KNOWN_SEEDS[control] ?? expect.fail('the control has no known seed');
+  const [seed, invariant] = KNOWN_SEEDS[control] ?? assert.fail('the control has no known seed');
   expect(await seeds.run({ seed, count: 1, control })).toMatchObject([{ violation: { invariant } }]);
   expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
 });

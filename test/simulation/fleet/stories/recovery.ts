@@ -31,6 +31,18 @@ describe('a majority that returns', () => {
     expect(await stage.get(2, 'after the destruction')).toBe('new');
   });
 
+  story('for a moment after the disks were read loses no write', async (ann, stage) => {
+    await loseMajority(ann, stage);
+    const begun = ann.recover();
+    await ann.reaches('Connect', begun);
+    stage.slowDown(15_000);
+    stage.powerOn(2);
+    await stage.put(1, 'meanwhile');
+    stage.powerOff(2);
+    await ann.done(begun);
+    expect(await stage.get(1, 'meanwhile')).toBe('new');
+  });
+
   story('ends a recovery that has read the disks, and the survivor starts again', async (ann, stage) => {
     await loseMajority(ann, stage);
     const recovery = ann.recover();

@@ -34,10 +34,19 @@ describe('what is unfinished', () => {
     expect(await ann.calls.operations.stop(await begun)).toMatchObject({ state: 'unknown' });
     expect((await ann.calls.clusters.shared({ clusterId: ann.clusterId })).record?.result).toBe('inProgress');
     stage.empty(3);
+    await ann.reopen();
     await ann.view(({ change, quorum }) => change?.remedies?.[0]?.kind === 'replaceNode' && quorum.working === 2);
     await ann.done(ann.changeMembers(await replacement(ann, 3, 3), 'node-3'));
     await ann.done(ann.apply());
     await ann.whole();
+  });
+
+  story('starts all nodes again when a restore that was killed twice is abandoned', async (ann, stage) => {
+    const path = join(stage.folder, 'backup');
+    await ann.done(ann.calls.backups.take({ clusterId: ann.clusterId, path, force: true, why: null }));
+    for (let kills = 0; kills < 2; kills++) await ann.killedAt('Stop node', ann.restore({ kind: 'backup', path }));
+    await ann.done(ann.abandon());
+    expect((await ann.whole()).quorum.working).toBe(3);
   });
 
   story('leaves a remedy for an emptied host when a restore is abandoned', async (ann, stage) => {
