@@ -39,6 +39,7 @@ export interface Choice {
   /** An address of `host` that the console does not use. */
   readonly otherAddress: string;
   readonly backup: Backup;
+  readonly slowness: number;
   readonly offers: readonly Offer[];
 }
 
@@ -121,7 +122,7 @@ const THEMES: readonly Theme[] = [
     steps: [[1, 8], ANY],
     commands: [
       () => order.upgrade,
-      ({ host }) => setting.reboot(host),
+      ({ host, slowness }) => setting.reboot(host, slowness),
       ({ host }) => setting.enterMaintenance(host),
       ({ host }) => setting.endMaintenance(host),
       ({ host, otherAddress }) => setting.changeHost(host, { address: otherAddress }),
@@ -162,6 +163,16 @@ export function drawCommand(
   const node = random.pick(found.nodes);
   const { name: host = '', address = '' } = hosts.find(({ hostId }) => hostId === node.hostId) ?? {};
   const freeHost = hosts.find(({ nodeIds }) => nodeIds.length === 0)?.name ?? host;
-  const choice = { random, node, host, freeHost, otherAddress: world.otherAddressOf(address), offers, backup };
+  const slowness = world.nodes.world.network.slowness.hosts;
+  const choice = {
+    slowness,
+    random,
+    node,
+    host,
+    freeHost,
+    otherAddress: world.otherAddressOf(address),
+    offers,
+    backup,
+  };
   return random.pick((random.chance(OFF_THEME_CHANCE) ? random.pick(THEMES) : theme).commands)(choice);
 }

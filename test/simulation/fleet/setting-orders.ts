@@ -10,12 +10,18 @@ const why = null;
 const COMPANY = 'company';
 const companyCa = ofEachSeed(() => inWorld(() => createAuthority(COMPANY, Date.now())));
 
-export function reboot(host: string): Order {
+/** `slowness`: that of the hosts, for which the operator allows in the limit of each wait. */
+export function reboot(host: string, slowness: number): Order {
   return {
     title: `reboot ${host}`,
     preview: atCluster((seat) => ({
       run: () =>
-        seat.calls.maintenance.reboot({ hostIds: [hostIdOf(seat, host)], command: 'true', waitMs: 40_000, why }),
+        seat.calls.maintenance.reboot({
+          hostIds: [hostIdOf(seat, host)],
+          command: 'true',
+          waitMs: 40_000 * slowness,
+          why,
+        }),
     })),
   };
 }

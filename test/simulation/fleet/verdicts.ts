@@ -15,8 +15,8 @@ export function watchVerdicts(world: World, operator: Operator): void {
   const isWrong = ({ health: { level }, generationNumber, nodes, lifecycle }: ClusterView) => {
     const last = clients.acknowledged.findLast(({ key }) => key.startsWith(`${NEAR_WRITER}/`));
     const isServed = last !== undefined && scheduler.nowMs - last.atMs < LOOK_MS;
-    // Only a host that is away or has no agent leaves the console in doubt.
-    const isInstalled = lifecycle === 'provisioned' || world.nodes.running().length > 0;
+    // Only a host that is away or has no agent leaves the console in doubt. A destruction removes agents, and is no outage.
+    const isInstalled = lifecycle === 'provisioned' || (lifecycle !== 'destroying' && world.nodes.running().length > 0);
     const canKnow = world.isWhole && !world.hasLostDisk && isInstalled;
     if (!isServed) return level !== 'bad' && (level !== 'unknown' || canKnow);
     // Former members that still serve are not the cluster, even if another console has given them the same generation number.

@@ -5,6 +5,7 @@ import { connectivityNow } from '../../monitoring/status/connectivity.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import {
   hasDeletedNothing,
+  isSeenToServe,
   sayUnfinishedReseed,
   unfinishedReseed,
   waitingForAbandon,
@@ -25,14 +26,13 @@ export function hasOrder({ cluster, leaving, members, hosts }: ClusterStatus): b
 
 /** Empty: it can be abandoned, as far as the status tells. */
 export function whyOrderStays(status: ClusterStatus): Advice[] {
-  const { cluster, members } = status;
+  const { cluster } = status;
   if (cluster.lifecycle === 'destroying') {
     const text = `${cluster.name} is partly deleted, which cannot be undone. Destroy it again to finish.`;
     return hasDeletedNothing(status) ? [] : [advice(text, { kind: 'destroyCluster', cluster: cluster.name })];
   }
   const found = unfinishedReseed(cluster);
-  const hasServed =
-    found?.stage === 'served' || (found?.stage === 'begun' && members.some(({ sample }) => sample?.hasServed));
+  const hasServed = found?.stage === 'served' || (found?.stage === 'begun' && isSeenToServe(status));
   if (!hasServed && found?.command !== null) return [];
   if (!cluster.order)
     return [

@@ -47,6 +47,13 @@ function leftByEarlierRelease({ lifecycle, wasProvisioned, generation, beginning
   return isCutOff && isEarlierRestore ? { ...found, stage: 'served' } : null;
 }
 
+/** Samples show that the present generation has served a moment before the store has that. */
+export function isSeenToServe({ cluster, members }: ClusterStatus): boolean {
+  return members.some(
+    ({ sample }) => sample?.hasServed && (sample.generation ?? Infinity) >= (cluster.generation?.number ?? 1),
+  );
+}
+
 /** True while the present generation is not known to have served. It then supersedes nobody. */
 export function isUnproven({ beginnings }: Pick<Cluster, 'beginnings'>): boolean {
   return beginnings?.at(-1)?.hasServed === false;

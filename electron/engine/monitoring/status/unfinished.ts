@@ -9,7 +9,7 @@ import { isMissing } from './lost-quorum.ts';
 import type { MemberStatus } from './member-status.ts';
 import { adviceWhileMissing } from './next-steps.ts';
 import type { MemberDesired } from './observed-cluster.ts';
-import { isUnproven, orderInTheWay, sayUnfinishedReseed, unfinishedReseed } from './unfinished-order.ts';
+import { isSeenToServe, isUnproven, orderInTheWay, sayUnfinishedReseed, unfinishedReseed } from './unfinished-order.ts';
 
 interface Unfinished {
   readonly kind: 'behind' | 'order' | 'apply' | 'steps' | 'members' | 'former' | 'certificates';
@@ -60,7 +60,19 @@ function abandoning(status: ClusterStatus): Remedy[] {
 function unfinishedSetup(status: ClusterStatus): Unfinished[] {
   const { name: cluster, lifecycle, lastApplied } = status.cluster;
   const reseed = lifecycle === 'destroying' ? null : unfinishedReseed(status.cluster);
-  const ofOrder = [orderInTheWay(status) ?? sayUnfinishedReseed(status.cluster) ?? []].flat();
+  const served =
+    reseed?.stage === 'begun' &&
+    reseed.command &&
+    isSeenToServe(status) &&
+    advice('The new data has served. Continue the change, which keeps its writes.', {
+      kind: 'continueChange',
+      cluster,
+      command: reseed.command,
+    });
+  const ofOrder =
+    served && lifecycle !== 'provisioning'
+      ? [served]
+      : [orderInTheWay(status) ?? sayUnfinishedReseed(status.cluster) ?? []].flat();
   const order = all('order', `${reseed ? ORDERS[reseed.kind] : 'its destruction'} did not finish`, ofOrder);
   if (lifecycle !== 'incomplete' || (reseed && reseed.stage !== 'abandoned')) return order;
   // An apply would fail again on what is pending or half there, and refuses a host that was emptied.

@@ -37,3 +37,7 @@ test.for(seeds.controls)('the known seed of %s finds its harm, and passes with t
   expect(await seeds.run({ seed, count: 1, control })).toMatchObject([{ violation: { invariant } }]);
   expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
 });
+
+test.for([600_666, 600_687])('seed %i offers no abandonment once the new data has served', options, async (seed) => {
+  expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
+});
