@@ -26,6 +26,7 @@ export interface Search extends Reading {
   readonly cluster: StoredCluster;
   /** Also reads the data that earlier generations have set aside. */
   readonly withSetAside: boolean;
+  readonly isRepeated?: true;
 }
 
 /** Throws only if the search is aborted. */
@@ -63,6 +64,9 @@ export async function findNode(parts: ClusterContext, member: StoredMember, sear
     signal.throwIfAborted();
     const { message, stderr } = failureOf(error);
     const kind = on !== null && parts.hosts.isReachable(member.hostId) ? 'unreadable' : 'away';
+    // The connection may have died in an outage from which the host is back. Only a new one can tell.
+    if (on !== null && kind === 'away' && !search.isRepeated)
+      return findNode(parts, member, { ...search, isRepeated: true });
     return notRead(parts, member, { kind, text: stderr?.trim().split('\n').at(-1) || message });
   }
 }

@@ -1,6 +1,7 @@
 /** Everything that is left of a cluster, and the log that can be made of it. Changes nothing. */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
 import {
   generationIdOf,
   hasServed,
@@ -123,7 +124,7 @@ function hasFormerGoneOn({ beginnings, generation }: StoredCluster, nodes: reado
     );
   return (
     former.some(({ chosenUpTo }) => hasServed(chosenUpTo, seed)) ||
-    former.filter(({ isWhole }) => isWhole).length > membersBefore / 2
+    isMajority(former.filter(({ isWhole }) => isWhole).length, membersBefore)
   );
 }
 

@@ -155,6 +155,14 @@ describe('an interrupted recovery on emptied hosts', () => {
   });
 });
 
+story('a recovery reads a host whose connection died in an outage that is over', async (ann, stage) => {
+  await loseMajority(ann, stage);
+  stage.host(1).unplug();
+  stage.host(1).plugIn();
+  const { nodes } = await ann.calls.recoveries.preview({ clusterId: ann.clusterId });
+  expect(nodes.map(({ disk }) => disk)).toEqual(['read', 'away', 'away']);
+});
+
 story('a creation that has installed nothing is not recovered', async (ann) => {
   await ann.done(ann.destroy());
   const hostIds = [1, 2, 3].map((host) => ann.hostId(host));
