@@ -1,4 +1,4 @@
-/** A quorum that refuses every put passes all other checks of a change. */
+/** Fails a change after which the quota refuses puts. A change's test write accepts that, since it may be a repair. */
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
@@ -17,6 +17,7 @@ export function watchPuts({ store, nodes }: RunnerContext, { kind, cluster, touc
   const before = new Set(nodes.status(clusterId).members.map(isFull));
   // Nodes that were not heard count as fit only if the change brings them other data or settings.
   const mayFill = touches?.changes?.includes('data') || stored.lifecycle !== 'provisioned' || stored.lastApplied;
+  // A restore brings its own data, so an earlier alarm does not excuse it.
   const hadRoom = kind === 'clusterRestore' || (!before.has(true) && (before.has(false) || mayFill));
   return (done: string): FailureError | null => {
     const full = hadRoom && store.getCluster(clusterId) ? nodes.status(clusterId).members.filter(isFull) : [];
