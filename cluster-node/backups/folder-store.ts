@@ -1,6 +1,6 @@
 /** A folder of backups. Writing is slow on purpose and synced as it goes, so that the log's syncs never queue behind it. */
 import { randomBytes } from 'node:crypto';
-import { constants, open, readdir, rename, rm, statfs } from 'node:fs/promises';
+import { access, constants, open, readdir, rename, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type NamedBackup, NOTE_ENDING, readBackupName } from '../contract/backups.ts';
@@ -40,6 +40,16 @@ export class FolderStore implements Store {
 
   names(): Promise<string[]> {
     return readdir(this.location);
+  }
+
+  async namesIn(folder: string, before?: string): Promise<string[]> {
+    const names = await readdir(join(this.location, folder)).catch(async (error: NodeJS.ErrnoException) => {
+      if (error.code !== 'ENOENT') throw error;
+      // A store that is missing is not an empty one.
+      await access(this.location);
+      return [];
+    });
+    return names.map((name) => `${folder}/${name}`).filter((name) => before === undefined || name < before);
   }
 
   async *read(name: string): AsyncIterable<Uint8Array> {

@@ -15,10 +15,12 @@ import {
   type UnreadNote,
 } from '../contract/backup-jobs.ts';
 import type { BackupNote } from '../contract/backups.ts';
+import { pieceFolderOf, readPieceName } from '../contract/pieces.ts';
 import { formatDuration } from '../contract/wording.ts';
 import { BACKUP_END, BACKUP_MAGIC, manifestBytes } from '../formats/backup-format.ts';
 import { ask, written } from './exchange.ts';
 import { FolderStore, unfinishedOf } from './folder-store.ts';
+import { readMany } from './read-many.ts';
 import { expiredOf } from './retention.ts';
 import { type Bytes, listingOf, notedIn, prune, putBackup, type Store, verify } from './store.ts';
 
@@ -96,6 +98,7 @@ async function carryOut(
   const watched = (store: Store): Store => ({
     location: store.location,
     names: () => store.names().finally(onProgress),
+    namesIn: (folder, before) => store.namesIn(folder, before).finally(onProgress),
     read: (name) => moving(store.read(name)),
     write: (name, bytes, size) => store.write(name, moving(bytes), size),
     remove: (name) => store.remove(name).finally(onProgress),
@@ -121,6 +124,15 @@ async function carryOut(
     case 'read':
       for await (const piece of watched(await storeOf(job.store, onProgress)).read(job.name))
         await written(process.stdout, piece);
+      return;
+    case 'listPieces': {
+      const names = await watched(await storeOf(job.store, onProgress)).namesIn(pieceFolderOf(job.clusterId));
+      const lines = names.filter((name) => readPieceName(name) !== null).map((name) => `${name}\n`);
+      return written(process.stdout, Buffer.from(lines.join('')));
+    }
+    case 'readPieces':
+      for await (const bytes of readMany(watched(await storeOf(job.store, onProgress)), job.names))
+        await written(process.stdout, bytes);
   }
 }
 
@@ -143,7 +155,7 @@ async function isOnLogDisk({ store, folder }: JobOf<'send'>): Promise<boolean> {
 
 async function take(job: JobOf<'take'>, snapshot: Bytes, own: FolderStore): Promise<BackupNote> {
   const { about, nodeVersion, slot, recipients } = job;
-  const { name, isEncrypted: _, ...origin } = about;
+  const { name, isEncrypted: _, generationId: __, ...origin } = about;
   const [ofSnapshot, ofWhole, ofFile] = [createHash('sha256'), createHash('sha256'), createHash('sha256')];
   let [snapshotBytes, fileBytes] = [0, 0];
   const counted = (piece: Uint8Array) => {

@@ -19,6 +19,7 @@ import {
   handlingOf,
 } from '../contract/backups.ts';
 import type { DutiesFile } from '../contract/duties.ts';
+import { generationIdOf } from '../contract/generation.ts';
 import type { MemberAddress, NodeConfig } from '../contract/node-config.ts';
 import type { TlsTexts } from '../net/current-tls.ts';
 import { peerNodeIds } from '../peer/identity.ts';
@@ -32,7 +33,7 @@ import { notesIn, removeBackup, writeNote } from './store.ts';
 
 export interface NodeBackupsParts {
   readonly loaded: {
-    readonly config: Pick<NodeConfig, 'clusterId' | 'clusterName'>;
+    readonly config: Pick<NodeConfig, 'clusterId' | 'clusterName' | 'generation'>;
     readonly self: MemberAddress;
     readonly dataDir: string;
     readonly dutiesPath: string;
@@ -205,7 +206,8 @@ export class NodeBackups {
     const named = { clusterId, clusterName, createdAtUnixMs: Date.now(), isEncrypted: recipients.length > 0 };
     const source = await this.#parts.snapshot();
     try {
-      const about = { ...named, name: backupName(named), nodeName: loaded.self.name, revision: source.revision };
+      const place = { revision: source.revision, slot: source.slot, generationId: generationIdOf(loaded.config) };
+      const about = { ...named, ...place, name: backupName(named), nodeName: loaded.self.name };
       const printed = await runJob(
         { kind: 'take', ...own, about, nodeVersion: VERSION, slot: source.slot, recipients },
         { input: source.bytes, ...this.#limits(this.#parts.stateBytes() / DISK_BYTES_PER_MS) },

@@ -6,9 +6,18 @@ import type { Bytes, Size, Store } from './store.ts';
 
 /** Each page has up to 1,000 names. */
 const MOST_PAGES = 100;
+/** The pieces of two years. */
+const MOST_FOLDER_PAGES = 2000;
 /** S3 takes up to 10,000 parts. All but the last need 5 MiB, and some services want them equal. */
 const MOST_PARTS = 10_000;
 const PART_BYTES = 16 * 2 ** 20;
+
+interface Wanted {
+  /** Follows the store's prefix. */
+  readonly under: string;
+  readonly mostPages: number;
+  readonly before?: string | undefined;
+}
 
 export class S3Store implements Store {
   readonly location: string;
@@ -21,11 +30,19 @@ export class S3Store implements Store {
     this.#url = new URL(store.url);
   }
 
-  async names(): Promise<string[]> {
+  names(): Promise<string[]> {
+    return this.#list({ under: '', mostPages: MOST_PAGES });
+  }
+
+  namesIn(folder: string, before?: string): Promise<string[]> {
+    return this.#list({ under: `${folder}/`, mostPages: MOST_FOLDER_PAGES, before });
+  }
+
+  async #list(wanted: Wanted): Promise<string[]> {
     let refusal: S3Refusal | undefined;
     for (const layout of layoutsOf(this.#url)) {
       try {
-        const names = await this.#namesIn(layout);
+        const names = await this.#listIn(layout, wanted);
         if (names !== null) return names;
       } catch (error) {
         if (!(error instanceof S3Refusal) || error.isPassing) throw error;
@@ -56,14 +73,16 @@ export class S3Store implements Store {
   }
 
   /** null: the answer is no list of objects. */
-  async #namesIn({ bucketPath, prefix }: Layout): Promise<string[] | null> {
+  async #listIn({ bucketPath, prefix }: Layout, { under, mostPages, before }: Wanted): Promise<string[] | null> {
     const names: string[] = [];
     let after = '';
-    for (let page = 0; page < MOST_PAGES; page++) {
-      const path = `${bucketPath}?list-type=2&delimiter=%2F&prefix=${encodeURIComponent(prefix)}${after}`;
+    for (let page = 0; page < mostPages; page++) {
+      const path = `${bucketPath}?list-type=2&delimiter=%2F&prefix=${encodeURIComponent(prefix + under)}${after}`;
       const { xml } = await this.#client.ask({ method: 'GET', path });
       if (!/<ListBucketResult[\s>]/.test(xml)) return null;
       names.push(...valuesIn(xml, 'Key').map((key) => key.slice(prefix.length)));
+      // Keys come in order.
+      if (before !== undefined && (names.at(-1) ?? '') >= before) return names.filter((name) => name < before);
       if (valuesIn(xml, 'IsTruncated')[0] !== 'true') return names;
       after = `&continuation-token=${encodeURIComponent(valuesIn(xml, 'NextContinuationToken')[0] ?? '')}`;
     }

@@ -10,6 +10,8 @@ export interface Store {
   /** The folder or URL. */
   readonly location: string;
   names(): Promise<string[]>;
+  /** The files in a folder of the store, each as `FOLDER/NAME`. `before`: only those that sort before this one. */
+  namesIn(folder: string, before?: string): Promise<string[]>;
   read(name: string): AsyncIterable<Uint8Array>;
   /** The name appears only when everything is written. */
   write(name: string, bytes: Bytes, size: Size): Promise<void>;

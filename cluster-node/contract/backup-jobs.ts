@@ -13,6 +13,7 @@ import {
 } from './backups.ts';
 import type { DutiesFile } from './duties.ts';
 import { proxyOf, reachedProxySchema } from './outbound.ts';
+import { pieceNameSchema } from './pieces.ts';
 
 const reachedStoreSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('folder'), path: z.string() }),
@@ -112,6 +113,10 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('list'), store: reachedStoreSchema, clusterId: z.string().nullable() }),
   /** Prints a backup. */
   z.object({ kind: z.literal('read'), store: reachedStoreSchema, name: backupNoteSchema.shape.name }),
+  /** Prints the name of one of the cluster's pieces on each line. */
+  z.object({ kind: z.literal('listPieces'), store: reachedStoreSchema, clusterId: backupNoteSchema.shape.clusterId }),
+  /** Prints the pieces as formats/file-stream.ts says. It fails at the first that it cannot read, after all before it. */
+  z.object({ kind: z.literal('readPieces'), store: reachedStoreSchema, names: z.array(pieceNameSchema) }),
 ]);
 export type BackupJob = z.infer<typeof backupJobSchema>;
 export type JobOf<Kind extends BackupJob['kind']> = Extract<BackupJob, { kind: Kind }>;

@@ -4,6 +4,7 @@
  */
 import * as z from 'zod';
 import { authoritiesSchema } from './authorities.ts';
+import { generationIdSchema } from './generation.ts';
 
 /** In a node's data folder. */
 export const BACKUP_FOLDER = 'backups';
@@ -121,6 +122,9 @@ export const backupNoteSchema = z.object({
   createdAtUnixMs: z.number().min(0).max(8e15),
   isEncrypted: z.boolean(),
   revision: z.number().int().min(1),
+  /** Where in which log it was taken, so that pieces can continue it. Earlier releases note neither. */
+  slot: z.number().int().min(0).optional(),
+  generationId: generationIdSchema.optional(),
   snapshotBytes: z.number().int().min(1),
   fileBytes: z.number().int().min(1),
   fileSha256: z.string().regex(/^[0-9a-f]{64}$/),

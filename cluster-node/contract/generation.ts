@@ -54,6 +54,8 @@ export function generationIdOf({ clusterId, generation }: OfGeneration): string 
   return generation === undefined ? clusterId : `${clusterId}/${generation.number}/${generation.startedAtUnixMs}`;
 }
 
+export const generationIdSchema = z.string().regex(/^c-[a-z0-9]{8}(\/\d{1,7}\/\d{1,15})?$/);
+
 export interface GenerationId {
   readonly clusterId: string;
   readonly number: number;

@@ -3,6 +3,7 @@ import { posix } from 'node:path';
 import { type BackupJob, jobLine } from '../../../../cluster-node/contract/backup-jobs.ts';
 import { type BackupNote, NOTE_ENDING, noteIn } from '../../../../cluster-node/contract/backups.ts';
 import { SYSTEM_USER } from '../../../../cluster-node/contract/host-layout.ts';
+import { pieceFolderOf } from '../../../../cluster-node/contract/pieces.ts';
 import { noOutput, type ReadingScript, type Shell } from '../../hosts/port/script.ts';
 import { sh, shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
 import { limitMs } from '../../state/failures/limits.ts';
@@ -38,15 +39,48 @@ export const listBackups: ReadingScript<AtPath & { clusterId: string | null; may
       `for note in *.${clusterId ?? 'c-*'}.*.backup*${NOTE_ENDING}; do plain "$note" && plain "\${note%${NOTE_ENDING}}" || continue`,
       'show "$note" bs=4096 count=1 || [ ! -e "$note" ] || exit 1; echo; done',
     ].join('; ');
-    const lines = [
-      `timeout ${HANGS_AFTER_SECONDS} sh -c ${shellQuote(script)}; code=$?`,
-      `[ $code != ${FOLDER_HANGS} ] || echo "no answer for ${HANGS_AFTER_SECONDS} s; check its mount and its server" >&2`,
-      'exit $code',
-    ];
-    return commandOf(lines.join('; '), asNode);
+    return commandOf(endedIfHanging(script), asNode);
   },
   read: notesOf,
 };
+
+/** Writes the names of the cluster's pieces to `stdoutTo`, and those of other files in their folder. */
+export const listPieceFiles: ReadingScript<AtPath & { clusterId: string }, void> = {
+  name: 'listPieces',
+  effect: 'reads',
+  limits: LIST_LIMITS,
+  shell: (at) => {
+    const folder = shellQuote(pieceFolderOf(at.clusterId));
+    const lines = [...enter(at), `[ -e ${folder} ] || exit 0`, `exec find ${folder} -maxdepth 1 -type f`];
+    return commandOf(endedIfHanging(lines.join('; ')), at.asNode);
+  },
+  read: noOutput,
+};
+
+/** Writes pieces of one cluster to `stdoutTo`, as formats/file-stream.ts says. */
+export const readPieceFiles: ReadingScript<AtPath & { names: readonly string[] }, void> = {
+  name: 'readPieces',
+  effect: 'reads',
+  limits: READ_LIMITS,
+  shell: (at) => {
+    const lines = [
+      ...enter({ ...at, path: posix.join(at.path, posix.dirname(at.names[0] ?? '')) }),
+      'while read -r name; do plain "$name" || { echo "$name is missing, or is not a plain file" >&2; exit 1; }',
+      '[ ! -s "$name" ] || { stat -c %s "$name" && show "$name" bs=256K; } || exit 1; echo 0; done',
+    ];
+    const stdin = at.names.map((name) => `${posix.basename(name)}\n`).join('');
+    return { ...commandOf(lines.join('; '), at.asNode), stdin };
+  },
+  read: noOutput,
+};
+
+function endedIfHanging(script: string): string {
+  return [
+    `timeout ${HANGS_AFTER_SECONDS} sh -c ${shellQuote(script)}; code=$?`,
+    `[ $code != ${FOLDER_HANGS} ] || echo "no answer for ${HANGS_AFTER_SECONDS} s; check its mount and its server" >&2`,
+    'exit $code',
+  ].join('; ');
+}
 
 /** Writes the file to `stdoutTo`. */
 export const readBackupFile: ReadingScript<AtPath, void> = {
@@ -89,6 +123,6 @@ function enter({ path, isHomePlace }: AtPath): string[] {
   ];
 }
 
-function commandOf(script: string, asNode: boolean): Shell {
+function commandOf(script: string, asNode: boolean): Exclude<Shell, string> {
   return { command: asNode ? sh`runuser -u ${SYSTEM_USER} -- sh -c ${script}` : sh`sh -c ${script}` };
 }

@@ -1,7 +1,7 @@
 /** The places where scheduled backups are: folders on hosts or on this computer, and S3. Each can be listed and read. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import type { Writable } from 'node:stream';
+import { Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import {
@@ -14,6 +14,7 @@ import {
 } from '../../../../cluster-node/contract/backup-jobs.ts';
 import type { BackupNote } from '../../../../cluster-node/contract/backups.ts';
 import { hostPlace, type PlaceName } from '../../../../cluster-node/contract/host-layout.ts';
+import { type NamedPiece, piecesIn } from '../../../../cluster-node/contract/pieces.ts';
 import type { ScheduledBackup } from '../../../contract/scheduled-backups.ts';
 import type { Login } from '../../hosts/port/transport.ts';
 import type { LiveContext } from '../../monitoring/live/context.ts';
@@ -25,18 +26,23 @@ import {
   FOLDER_HANGS,
   LIST_LIMITS,
   listBackups,
+  listPieceFiles,
   notesOf,
   READ_LIMITS,
   readBackupFile,
+  readPieceFiles,
 } from './place-scripts.ts';
 
 type Copy = ScheduledBackup['copies'][number];
 
-/** `location` is that of the folder or prefix. Both calls reject with the reason. */
+/** `location` is that of the folder or prefix. The calls reject with the reason. */
 export interface BackupPlace extends Copy {
   /** null: of all clusters. */
   list(clusterId: string | null): Promise<(BackupNote | UnreadNote)[]>;
   read(name: string, toPath: string): Promise<void>;
+  listPieces(clusterId: string): Promise<NamedPiece[]>;
+  /** Writes one cluster's pieces into a file, as formats/file-stream.ts says. */
+  readPieces(names: readonly string[], toPath: string): Promise<void>;
 }
 
 /** Rejects with the first error if all fail, and at once with one that no other attempt can avoid. */
@@ -97,6 +103,17 @@ export function folderOnHost(parts: LiveContext, { kind, host, path, place }: Ho
           parts.port.read(readBackupFile, { path: `${path}/${name}`, asNode, isHomePlace }, { login, stdoutTo }),
         ),
       ),
+    listPieces: (clusterId) =>
+      run(async (login, asNode) => {
+        const at = { path, asNode, isHomePlace, clusterId };
+        return piecesIn(await collected((stdoutTo) => parts.port.read(listPieceFiles, at, { login, stdoutTo })));
+      }),
+    readPieces: (names, toPath) =>
+      run((login, asNode) =>
+        into(toPath, (stdoutTo) =>
+          parts.port.read(readPieceFiles, { path, asNode, isHomePlace, names }, { login, stdoutTo }),
+        ),
+      ),
   };
 }
 
@@ -132,7 +149,25 @@ export function storePlace(
         return [...notesOf(printed), ...unreadNotesIn(printed)];
       }),
     read: (name, toPath) => run((way) => into(toPath, (file) => way({ kind: 'read', store, name }, file))),
+    listPieces: (clusterId) =>
+      run(async (way) => piecesIn(await collected((to) => way({ kind: 'listPieces', store, clusterId }, to)))),
+    readPieces: (names, toPath) =>
+      run((way) => into(toPath, (file) => way({ kind: 'readPieces', store, names: [...names] }, file))),
   };
+}
+
+/** The names of some weeks of pieces are more than a script may print otherwise. */
+async function collected(write: (to: Writable) => Promise<unknown>): Promise<string> {
+  const chunks: Buffer[] = [];
+  await write(
+    new Writable({
+      write: (chunk: Buffer, _, done) => {
+        chunks.push(chunk);
+        done();
+      },
+    }),
+  );
+  return Buffer.concat(chunks).toString();
 }
 
 /** The cluster's proxy may serve only its hosts. */

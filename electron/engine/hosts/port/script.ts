@@ -35,6 +35,8 @@ export type ScriptName =
   | 'reboot'
   | 'listBackups'
   | 'readBackup'
+  | 'listPieces'
+  | 'readPieces'
   | 'backupJob';
 
 /** Text is a script for `sh -s`, which does not appear in the host's process list. */

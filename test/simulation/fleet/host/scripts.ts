@@ -1,8 +1,16 @@
 /** Each script of the engine on a simulated host. A new script does not compile until it is listed here. */
 import { NOTE_ENDING, noteIn } from '../../../../cluster-node/contract/backups.ts';
 import { SET_ASIDE_PREFIX } from '../../../../cluster-node/contract/host-layout.ts';
+import { pieceFolderOf } from '../../../../cluster-node/contract/pieces.ts';
 import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
-import { backupJob, listBackups, readBackupFile } from '../../../../electron/engine/changes/backup/place-scripts.ts';
+import { FILE_END, partStart } from '../../../../cluster-node/formats/file-stream.ts';
+import {
+  backupJob,
+  listBackups,
+  listPieceFiles,
+  readBackupFile,
+  readPieceFiles,
+} from '../../../../electron/engine/changes/backup/place-scripts.ts';
 import {
   listDataFolders,
   readEntries,
@@ -88,6 +96,24 @@ export const simulatedScripts: Readonly<Record<ScriptName, SimulatedScript>> = {
       .flatMap((name) => noteIn(files.text(`${path}/${name}${NOTE_ENDING}`) ?? '') ?? []);
   }),
   readBackup: simulated(readBackupFile, (run, { path }) => printFile(run, path)),
+  listPieces: simulated(listPieceFiles, ({ files, print }, { path, clusterId }) => {
+    if (!files.isFolder(path)) throw new ScriptExit(1, `sh: cd: can't cd to ${path}`);
+    const folder = pieceFolderOf(clusterId);
+    print(
+      files
+        .list(`${path}/${folder}`)
+        .map((name) => `${folder}/${name}\n`)
+        .join(''),
+    );
+  }),
+  readPieces: simulated(readPieceFiles, ({ files, print }, { path, names }) => {
+    for (const name of names) {
+      const content = files.read(`${path}/${name}`);
+      if (content === undefined) throw new ScriptExit(1, `${name} is missing, or is not a plain file`);
+      const bytes = Buffer.from(content);
+      print(Buffer.concat([...(bytes.length > 0 ? [partStart(bytes.length), bytes] : []), FILE_END]));
+    }
+  }),
   backupJob: simulated(backupJob, () => {
     throw new ScriptExit(1, 'a simulated host reaches no store of backups');
   }),
