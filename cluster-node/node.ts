@@ -136,10 +136,11 @@ export class SynodNode {
         if ('id' in call) memberChanges.onCall(from, call);
         else if ('maintenance' in call) this.#turns.hear(from, call.maintenance);
         else if ('leaseAges' in call) this.#port.leases.clock.hear(call.leaseAges);
+        else if ('unixMs' in call) this.#port.stamper.hear(from, call.unixMs);
         else this.#placement.onCall(from, call);
       },
       onGossip: (from, gossip) => this.#alerts.hear(from, gossip),
-      needsCurrentRelease: () => this.#state.machine.admin.isUsed,
+      machine: () => this.#state.machine,
       serveSnapshot: (from, socket) => snapshots.serve(from, socket),
     });
     this.#state = new StateKeeper(recovered.machine, {

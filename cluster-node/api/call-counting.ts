@@ -6,11 +6,9 @@ import type { ClientMeter } from '../metrics/clients/client-meter.ts';
 import { CountedCall, type KeyedClient } from '../metrics/clients/counted-call.ts';
 import { MethodMeter, type MethodType, UNKNOWN_METHOD } from '../metrics/clients/method-meter.ts';
 import { addressOf } from '../net/address.ts';
-import { type Caller, commonNameOf } from './caller.ts';
+import { type Caller, commonNameOf, MOST_NAME_LENGTH } from './caller.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
 
-/** Longer names of certificates and users are cut, so that samples stay small. */
-const MOST_NAME_LENGTH = 64;
 /** The header hides no other call. */
 const PROBED_METHOD = 'Cluster/MemberList';
 /** The other conversations have one request and one answer, which may take long. */

@@ -3,12 +3,22 @@
  * client's certificate.
  */
 import type { Socket } from 'node:net';
+import { unescape } from 'node:querystring';
 import { TLSSocket } from 'node:tls';
 import { IMPATIENT_HEADER, PROBE_HEADER } from '../contract/client-calls.ts';
 import { CONSOLE_USER } from '../contract/console-user.ts';
+import {
+  type AuthorText,
+  authorText,
+  MOST_OPERATOR_LENGTH,
+  MOST_WHY_LENGTH,
+  OPERATOR_HEADER,
+  WHY_HEADER,
+} from '../contract/stamp.ts';
 import { lastCommonName } from '../contract/trust.ts';
 import type { Need } from '../machine/admin/rights.ts';
 import { authErrors, type EtcdError } from '../machine/errors.ts';
+import { addressOf } from '../net/address.ts';
 import { shownBy } from '../net/current-tls.ts';
 import { GrpcError } from './grpc-frame.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
@@ -20,22 +30,45 @@ interface Connection {
   readonly port: Pick<NodePort, 'machine'>;
   readonly tokens: Tokens;
   readonly commonName: () => string;
+  readonly authorOf: (user: string | null) => AuthorText;
 }
+
+/** Longer names of certificates and users are cut, so that samples and stamps stay small. */
+export const MOST_NAME_LENGTH = 64;
 
 export type CallerOf = (headers: RequestHeaders) => Caller;
 
 /** For the requests of one connection. */
-export function callersOn(socket: Socket, node: Omit<Connection, 'commonName'>): CallerOf {
-  let commonName: string | undefined;
-  const connection = { ...node, commonName: () => (commonName ??= commonNameOf(socket)) };
+export function callersOn(socket: Socket, node: Pick<Connection, 'port' | 'tokens'>): CallerOf {
+  const name = commonNameOf(socket);
+  // A socket that has closed no longer tells its address.
+  const address = isLocal(socket) ? '' : addressOf(socket);
+  const certificate = name.slice(0, MOST_NAME_LENGTH) || null;
+  let last: { user: string | null; author: AuthorText } | undefined;
+  const authorOf = (user: string | null) => {
+    if (last === undefined || last.user !== user)
+      last = { user, author: authorText({ address, certificate, user: user?.slice(0, MOST_NAME_LENGTH) ?? null }) };
+    return last.author;
+  };
+  const connection = { ...node, commonName: () => name, authorOf };
   const usual = new Caller(connection, null, true);
   return (headers) => {
     const token = headers.get('token') ?? headers.get('authorization');
     const isPatient = !needsLeader(headers) && !headers.has(IMPATIENT_HEADER) && !headers.has(PROBE_HEADER);
+    if (certificate === CONSOLE_USER && !token) {
+      const authorOf = () => authorText({ address, certificate, user: null, ...namedIn(headers) });
+      return new Caller({ ...connection, authorOf }, null, isPatient);
+    }
     if (!token && isPatient) return usual;
     // Some clients send the header twice. As in etcd, the first counts.
     return new Caller(connection, token ? token.replace(/^Bearer |,.*/g, '') : null, isPatient);
   };
+}
+
+/** What a console says of a change. */
+function namedIn(headers: RequestHeaders) {
+  const read = (header: string, length: number) => unescape(headers.get(header) ?? '').slice(0, length) || undefined;
+  return { operator: read(OPERATOR_HEADER, MOST_OPERATOR_LENGTH), why: read(WHY_HEADER, MOST_WHY_LENGTH) };
 }
 
 /** A client may ask to be told when there is no leader (clientv3.WithRequireLeader). */
@@ -75,6 +108,11 @@ export class Caller {
   user(): string | undefined {
     if (!this.#connection.port.machine.admin.isUsed) return undefined;
     return this.#name() ?? refuse(authErrors.invalidToken);
+  }
+
+  /** For the stamp of a change. */
+  author(): AuthorText {
+    return this.#connection.authorOf(this.loggedInUser());
   }
 
   /** null: authentication is off, or the caller is no user. */

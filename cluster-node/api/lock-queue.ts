@@ -8,6 +8,7 @@ import { encodeMessage } from '../basics/encode-message.ts';
 import type { KeyValue } from '../contract/etcd/kv.ts';
 import { DEFAULT_REQUEST_BYTES } from '../contract/cluster-settings.ts';
 import * as pb from '../contract/etcd/rpc.ts';
+import type { AuthorText } from '../contract/stamp.ts';
 import type { Operation } from '../machine/command.ts';
 import { etcdErrors, grpcCode } from '../machine/errors.ts';
 import type { KeyRange } from '../machine/store.ts';
@@ -32,12 +33,18 @@ export class LockQueue {
   readonly #port: NodePort;
   readonly #isPatient: boolean;
   readonly #user: string | undefined;
+  readonly #author: AuthorText;
   readonly #mostBytes: number;
 
   /** Throws GrpcError for an invalid token. */
-  constructor(port: NodePort, caller: Pick<Caller, 'user' | 'isPatient'>, maxRequestBytes = DEFAULT_REQUEST_BYTES) {
+  constructor(
+    port: NodePort,
+    caller: Pick<Caller, 'user' | 'author' | 'isPatient'>,
+    maxRequestBytes = DEFAULT_REQUEST_BYTES,
+  ) {
     this.#port = port;
     this.#user = caller.user();
+    this.#author = caller.author();
     this.#isPatient = caller.isPatient;
     // Nodes of every release must be able to execute a lock or an election.
     this.#mostBytes = Math.min(maxRequestBytes, DEFAULT_REQUEST_BYTES);
@@ -145,7 +152,7 @@ export class LockQueue {
   }
 
   #propose(operation: Operation) {
-    const caller = { user: () => this.#user, isPatient: this.#isPatient };
+    const caller = { user: () => this.#user, author: () => this.#author, isPatient: this.#isPatient };
     return proposePermitted(this.#port, operation, { caller, timeoutMs: PROPOSAL_MS });
   }
 

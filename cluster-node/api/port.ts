@@ -7,6 +7,7 @@ import type { ConfigurationChange, Member } from '../contract/configuration.ts';
 import type { ChangeOutcome } from '../contract/member-call.ts';
 import type { MemberAddress } from '../contract/node-config.ts';
 import type { PeerRelease } from '../contract/peer-release.ts';
+import type { AuthorText } from '../contract/stamp.ts';
 import type { Operation } from '../machine/command.ts';
 import type { KeyValueMachine, OperationResult } from '../machine/machine.ts';
 import type { Watches } from '../machine/watches.ts';
@@ -46,6 +47,8 @@ export interface Passwords {
 /** On whose behalf the node writes or reads. It is left out for the node's own requests. */
 export interface Requester {
   readonly user?: string | undefined;
+  /** Needed for operations that change keys. */
+  readonly author?: AuthorText;
   /** It waits for a leader until its timeout. Others are refused after four election timeouts without one. */
   readonly isPatient: boolean;
 }

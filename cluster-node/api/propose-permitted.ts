@@ -13,10 +13,10 @@ import type { NodePort } from './port.ts';
 export function proposePermitted(
   port: NodePort,
   operation: Operation,
-  { caller, timeoutMs }: { caller: Pick<Caller, 'user' | 'isPatient'>; timeoutMs: number },
+  { caller, timeoutMs }: { caller: Pick<Caller, 'user' | 'author' | 'isPatient'>; timeoutMs: number },
 ): Promise<OperationResult> {
   const propose = (user: string | undefined): Promise<OperationResult> => {
-    const by = { user, isPatient: caller.isPatient };
+    const by = { user, author: caller.author(), isPatient: caller.isPatient };
     if (operation.kind !== 'txn') return port.propose(operation, timeoutMs, by);
     const afterCheck = (refusal: EtcdError | null): Promise<OperationResult> =>
       refusal ? Promise.resolve({ kind: 'error', error: refusal }) : port.propose(operation, timeoutMs, by);

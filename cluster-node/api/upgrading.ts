@@ -4,18 +4,25 @@ import { grpcCode } from '../machine/errors.ts';
 import { fail } from './calls.ts';
 import type { NodePort } from './port.ts';
 
+type Port = Pick<NodePort, 'members' | 'releaseOf'>;
+
+/** The members that run an earlier release than this one, or may. */
+export function membersBefore(port: Port, needed: PeerRelease) {
+  return port.members.filter(({ memberSlot, role }) => {
+    const release = port.releaseOf(memberSlot);
+    // A learner may not have been started yet. If it has an older release it cannot go on, which affects no quorum.
+    return release === null ? role !== 'learner' : !isAtLeast(release, needed);
+  });
+}
+
 /**
  * Throws GrpcError unless all members are known to run this release or a later one. `wasUsed`: the log has had such an
  * entry, so they all did once, and one that has not answered need not be waited for.
  */
 export function refuseWhileUpgrading(port: NodePort, needed: PeerRelease, wasUsed = false): void {
-  const reasons = port.members.flatMap(({ memberSlot, name, role }) => {
-    const release = port.releaseOf(memberSlot);
-    // A learner may not have been started yet. If it has an older release it cannot go on, which affects no quorum.
-    if (release === null ? wasUsed || role === 'learner' : isAtLeast(release, needed)) return [];
-    return release !== null
-      ? `${name} runs an older release of Synod`
-      : `the release of ${name} is unknown, because it has not answered`;
+  const reasons = membersBefore(port, needed).flatMap(({ memberSlot, name }) => {
+    if (port.releaseOf(memberSlot) !== null) return `${name} runs an older release of Synod`;
+    return wasUsed ? [] : `the release of ${name} is unknown, because it has not answered`;
   });
   if (reasons.length === 0) return;
   fail({

@@ -75,6 +75,8 @@ export const clusterSettingsSchema = z.object({
     .min(60_000)
     .max(7 * 24 * HOUR_MS)
     .optional(),
+  /** Commands get a time and an author, and the log follows the backups to their store. Absent: off. */
+  recordChanges: z.literal(true).optional(),
   /** The leader should be on a host whose label `site` has this value. Absent: anywhere. */
   leaderSite: labelValueSchema.optional(),
   /** Further names and IP addresses in the certificates that nodes show to clients, such as a load balancer's. */
@@ -93,6 +95,7 @@ export const DEFAULT_WATCH_PROGRESS_MS = 600_000;
 export const newClusterSettings: ClusterSettings = {
   autoCompaction: { mode: 'periodic', retentionMs: HOUR_MS },
   backupEveryMs: 6 * HOUR_MS,
+  recordChanges: true,
 };
 
 /** Where the node that listens for clients at `nodeAddress` serves health and metrics without certificates. null: nowhere. */

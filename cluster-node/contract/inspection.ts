@@ -5,6 +5,7 @@
  */
 import * as z from 'zod';
 import { clientSchema } from './client-calls.ts';
+import { stampSchema } from './stamp.ts';
 
 export const leaseIdSchema = z.string().regex(/^[0-9a-f]{16}$/, 'give the 16 hex digits of a lease');
 export const leaseText = (id: bigint): string => BigInt.asUintN(64, id).toString(16).padStart(16, '0');
@@ -35,6 +36,8 @@ export const keyVersionSchema = z.object({
   version: count,
   valueBytes: count,
   lease: leaseIdSchema.nullable(),
+  /** null: not recorded. */
+  stamp: stampSchema.nullable().default(null),
 });
 export type KeyVersion = z.infer<typeof keyVersionSchema>;
 
@@ -121,6 +124,17 @@ export const inspections = {
   Versions: {
     request: reading.extend({ key: z.string(), upTo: count.nullable(), limit: count.min(1).max(1000) }),
     answer: z.object({ revision: count, versions: z.array(keyVersionSchema), hasMore: z.boolean() }),
+  },
+  /** The revision that the store had at a time. A time in the future gives the present one. */
+  RevisionAt: {
+    request: reading.extend({ unixMs: z.number() }),
+    answer: z.discriminatedUnion('kind', [
+      z.object({ kind: z.literal('known'), revision: count }),
+      /** The history begins later, or its times do. null: it has no time at all. */
+      z.object({ kind: z.literal('tooEarly'), earliestUnixMs: z.number().nullable() }),
+      /** Revisions without stamps were made between these two times. null: up to now. */
+      z.object({ kind: z.literal('notRecorded'), sinceUnixMs: z.number(), untilUnixMs: z.number().nullable() }),
+    ]),
   },
   /** In the order in which they were granted. `text` is in the id or in a key. `lease`: only this one. */
   Leases: {

@@ -31,6 +31,14 @@ export type SlotAges = z.infer<typeof slotAgesSchema>;
 const memberCallSchema = z.union([
   z.object({ log: logReportSchema }),
   z.object({ leaseAges: slotAgesSchema }),
+  /** The sender's time of day. */
+  z.object({
+    unixMs: z
+      .number()
+      .int()
+      .min(0)
+      .max(2 ** 47),
+  }),
   changeCallSchema,
   siteCallSchema,
   z.object({ maintenance: turnMessageSchema }),

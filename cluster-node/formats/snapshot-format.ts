@@ -11,22 +11,30 @@
  *   session    origin u16, boot u64, floor u64; by origin ascending, then as Sessions keeps them
  *   sequences  u64 each, up to 4096 of them, ascending: applied ones of the session before
  *   lease      id i64, seconds u64, the slot that renewed it last u64; in the order in which they were granted
- *   admin      in format 2 only: a piece of the JSON text of users, roles and alarms (machine/admin/admin-change.ts)
+ *   admin      from format 2 on: a piece of the JSON text of users, roles and alarms (machine/admin/admin-change.ts)
  *   key        its bytes; keys ascend
  *   pair       revision u64, createRevision u64, version u64, lease i64, then the value; the versions of a key, newest first
  *   deletion   revision u64
+ *   author     in format 3, after the keys: its text (contract/stamp.ts); each is numbered from 0 for the next record of stamps
+ *   stamps     revision u64, Unix milliseconds u64, author u16 each, up to 4096 of them; revisions ascend
+ *   clock      after the stamps: the latest time that one has had, u64
  *   end        keys u64, versions u64, CRC-32 u32 of all bytes before this record
  */
 export const SNAPSHOT_FORMAT = 1;
 /** Written only by a machine that has executed an `admin` operation. */
 export const ADMIN_SNAPSHOT_FORMAT = 2;
+/** Written only by a machine that has executed a stamped command. It need not have `admin` records. */
+export const STAMPED_SNAPSHOT_FORMAT = 3;
 export const RECORD_HEADER_BYTES = 5;
 export const HEADER_BYTES = 64;
 export const SESSION_BYTES = 18;
 export const LEASE_BYTES = 24;
 export const PAIR_BYTES = 32;
 export const DELETION_BYTES = 8;
+export const STAMP_BYTES = 18;
+export const CLOCK_BYTES = 8;
 export const END_BYTES = 20;
+export const MAX_STAMPS_PER_RECORD = 4096;
 export const MAX_SEQUENCES_PER_RECORD = 4096;
 /** Above the longest value that a request can carry. Earlier releases read 4 MiB, and take no such request. */
 export const MAX_RECORD_BYTES = 12 * 1024 * 1024;
@@ -41,6 +49,9 @@ export const recordKind = {
   end: 7,
   lease: 8,
   admin: 9,
+  author: 10,
+  stamps: 11,
+  clock: 12,
 } as const;
 
 /** The stream is cut short, damaged, or of another version of Synod. */

@@ -46,6 +46,7 @@ export function checkOperation(operation: Operation): EtcdError | null {
     case 'leaseRenew':
     case 'leaseEnd':
     case 'admin':
+    case 'clock':
       return null;
   }
 }

@@ -1,12 +1,13 @@
 /**
  * What a slot of the log carries: one client command, an envelope of 22 bytes and the etcd request in protobuf.
  *
- *   byte 0       format version, 1
+ *   byte 0       format version: 1, or 3 with a stamp
  *   byte 1       kind of operation, plus 128 if a user is named, plus 64 if it is large
  *   bytes 2-3    origin (member slot)
  *   bytes 4-9    boot of the origin
  *   bytes 10-15  sequence of the request
  *   bytes 16-21  acknowledgedBelow
+ *   then         in format 3: the time in 6 bytes (Unix milliseconds), the length of the author in 2, and the author
  *   then         if a user is named: the length of the name in 4 bytes, and the name in UTF-8
  *   then         the request: etcd's, or what lease-request.ts or admin/admin-change.ts says
  *
@@ -22,9 +23,11 @@ import {
   TxnRequest,
 } from '../contract/etcd/rpc.ts';
 import type { RequestId } from '../contract/peer.ts';
+import type { AuthorText } from '../contract/stamp.ts';
 import { type AdminChange, adminChangeSchema } from './admin/admin-change.ts';
 import { decodeLeaseEnds, decodeRenewals, encodeLeaseEnds, encodeRenewals, type LeaseEnd } from './lease-request.ts';
 import { decodePut, encodePut } from './put-request.ts';
+import type { StoredStamp } from './stamps.ts';
 
 /** A change of keys or leases, requested by a client or, for expired leases, by a node's clock. */
 export type Operation = Change & {
@@ -45,7 +48,9 @@ type Change =
   /** Ids of leases whose full time starts again now. */
   | { readonly kind: 'leaseRenew'; readonly request: readonly bigint[] }
   | { readonly kind: 'leaseEnd'; readonly request: readonly LeaseEnd[] }
-  | { readonly kind: 'admin'; readonly request: AdminChange };
+  | { readonly kind: 'admin'; readonly request: AdminChange }
+  /** Brings only its stamp. If the last stamp still has the time `wrongUnixMs`, all later times are lowered to this one's. */
+  | { readonly kind: 'clock'; readonly request: { readonly wrongUnixMs: number } };
 
 export interface Envelope {
   readonly request: RequestId;
@@ -55,6 +60,8 @@ export interface Envelope {
    * The user whose permissions apply; empty: nobody has logged in. Absent until the log has had an `admin` operation.
    */
   readonly user?: string | undefined;
+  /** Absent: the cluster does not record changes. */
+  readonly stamp?: StoredStamp | undefined;
 }
 
 export interface Command extends Envelope {
@@ -67,10 +74,14 @@ export class CommandFormatError extends Error {
 }
 
 const FORMAT_VERSION = 1;
+/** A value that begins with 2 is a configuration. */
+const STAMPED_VERSION = 3;
 const ENVELOPE_BYTES = 22;
+const TIME_BYTES = 6;
+const AUTHOR_AT = ENVELOPE_BYTES + TIME_BYTES + 2;
 const NAMES_USER = 128;
 const IS_LARGE = 64;
-const USER_AT = ENVELOPE_BYTES + 4;
+const USER_LENGTH_BYTES = 4;
 const kinds = [
   'put',
   'deleteRange',
@@ -81,11 +92,13 @@ const kinds = [
   'leaseRenew',
   'leaseEnd',
   'admin',
+  'clock',
 ] as const;
 
 /** The bytes to propose. Never empty: an empty value is the log's no-op. */
 export function encodeCommand(envelope: Envelope, operation: Operation): Uint8Array {
-  const headBytes = envelope.user === undefined ? ENVELOPE_BYTES : USER_AT + Buffer.byteLength(envelope.user);
+  const { stamp, user } = envelope;
+  const headBytes = endOfStamp(stamp) + (user === undefined ? 0 : USER_LENGTH_BYTES + Buffer.byteLength(user));
   const put = operation.kind === 'put' ? encodePut(operation.request, headBytes) : null;
   if (put !== null) return writeEnvelope(put, envelope, operation);
   const head = writeEnvelope(Buffer.allocUnsafe(headBytes), envelope, operation);
@@ -108,26 +121,55 @@ export function encodeCommand(envelope: Envelope, operation: Operation): Uint8Ar
       return Buffer.concat([head, encodeLeaseEnds(operation.request)]);
     case 'admin':
       return Buffer.concat([head, Buffer.from(JSON.stringify(operation.request))]);
+    case 'clock': {
+      const time = Buffer.allocUnsafe(TIME_BYTES);
+      putNumber(time, 0, TIME_BYTES, operation.request.wrongUnixMs);
+      return Buffer.concat([head, time]);
+    }
   }
+}
+
+function endOfStamp(stamp: StoredStamp | undefined): number {
+  return stamp === undefined ? ENVELOPE_BYTES : AUTHOR_AT + stamp.author.length;
 }
 
 function writeEnvelope<Bytes extends Uint8Array>(
   bytes: Bytes,
-  { request, acknowledgedBelow, user }: Envelope,
+  { request, acknowledgedBelow, user, stamp }: Envelope,
   { kind, isLarge }: Operation,
 ): Bytes {
-  bytes[0] = FORMAT_VERSION;
+  bytes[0] = stamp === undefined ? FORMAT_VERSION : STAMPED_VERSION;
   bytes[1] = kinds.indexOf(kind) + 1 + (isLarge ? IS_LARGE : 0);
   putNumber(bytes, 2, 4, request.origin);
   putNumber(bytes, 4, 10, request.boot);
   putNumber(bytes, 10, 16, request.sequence);
   putNumber(bytes, 16, 22, acknowledgedBelow);
+  if (stamp !== undefined) writeStamp(bytes, stamp);
   if (user === undefined) return bytes;
+  const at = endOfStamp(stamp);
   const name = Buffer.from(user);
   bytes[1] += NAMES_USER;
-  putNumber(bytes, ENVELOPE_BYTES, USER_AT, name.length);
-  bytes.set(name, USER_AT);
+  putNumber(bytes, at, at + USER_LENGTH_BYTES, name.length);
+  bytes.set(name, at + USER_LENGTH_BYTES);
   return bytes;
+}
+
+function writeStamp(bytes: Uint8Array, { atUnixMs, author }: StoredStamp): void {
+  putNumber(bytes, ENVELOPE_BYTES, ENVELOPE_BYTES + TIME_BYTES, atUnixMs);
+  putNumber(bytes, ENVELOPE_BYTES + TIME_BYTES, AUTHOR_AT, author.length);
+  for (let at = 0; at < author.length; at++) bytes[AUTHOR_AT + at] = author.charCodeAt(at);
+}
+
+/** Commands in a row mostly have one author, whose text is then made only once. */
+let lastAuthor: AuthorText = '';
+
+function readStamp(bytes: Uint8Array): StoredStamp {
+  const length = numberAt(bytes, ENVELOPE_BYTES + TIME_BYTES, AUTHOR_AT);
+  if (!(AUTHOR_AT + length <= bytes.length)) throw new CommandFormatError('the command ends inside its stamp');
+  let isSame = length === lastAuthor.length;
+  for (let at = 0; isSame && at < length; at++) isSame = bytes[AUTHOR_AT + at] === lastAuthor.charCodeAt(at);
+  if (!isSame) lastAuthor = Buffer.from(bytes.buffer, bytes.byteOffset + AUTHOR_AT, length).toString('latin1');
+  return { atUnixMs: numberAt(bytes, ENVELOPE_BYTES, ENVELOPE_BYTES + TIME_BYTES), author: lastAuthor };
 }
 
 /**
@@ -151,19 +193,22 @@ function numberAt(bytes: Uint8Array, start: number, end: number): number {
 
 /** Inverse of `encodeCommand`; the result shares the memory of `bytes`. Throws CommandFormatError. */
 export function decodeCommand(bytes: Uint8Array): Command {
-  if (bytes.length < ENVELOPE_BYTES || bytes[0] !== FORMAT_VERSION)
+  if (bytes.length < ENVELOPE_BYTES || (bytes[0] !== FORMAT_VERSION && bytes[0] !== STAMPED_VERSION))
     throw new CommandFormatError(
-      `${bytes.length} bytes with format ${bytes[0]} are no command of format ${FORMAT_VERSION}`,
+      `${bytes.length} bytes with format ${bytes[0]} are no command of format ${FORMAT_VERSION} or ${STAMPED_VERSION}`,
     );
   const kind = bytes[1] ?? 0;
   const namesUser = kind >= NAMES_USER;
-  const start = namesUser ? USER_AT + numberAt(bytes, ENVELOPE_BYTES, USER_AT) : ENVELOPE_BYTES;
+  const stamp = bytes[0] === STAMPED_VERSION ? readStamp(bytes) : undefined;
+  const userAt = endOfStamp(stamp) + USER_LENGTH_BYTES;
+  const start = namesUser ? userAt + numberAt(bytes, endOfStamp(stamp), userAt) : endOfStamp(stamp);
   if (!(start <= bytes.length)) throw new CommandFormatError("the command ends inside its user's name");
   const operation = decodeRequest(kinds[(kind % IS_LARGE) - 1], bytes, start);
   return {
     request: { origin: numberAt(bytes, 2, 4), boot: numberAt(bytes, 4, 10), sequence: numberAt(bytes, 10, 16) },
     acknowledgedBelow: numberAt(bytes, 16, 22),
-    user: namesUser ? Buffer.from(bytes.subarray(USER_AT, start)).toString() : undefined,
+    user: namesUser ? Buffer.from(bytes.subarray(userAt, start)).toString() : undefined,
+    stamp,
     operation: kind & IS_LARGE ? { ...operation, isLarge: true } : operation,
   };
 }
@@ -190,6 +235,9 @@ function decodeRequest(kind: Operation['kind'] | undefined, bytes: Uint8Array, s
         return { kind, request: decodeLeaseEnds(body) };
       case 'admin':
         return { kind, request: adminChangeSchema.parse(JSON.parse(Buffer.from(body).toString())) };
+      case 'clock':
+        if (body.length !== TIME_BYTES) throw new RangeError(`it has ${body.length} bytes`);
+        return { kind, request: { wrongUnixMs: numberAt(body, 0, TIME_BYTES) } };
       case undefined:
         throw new CommandFormatError('the command has an unknown kind');
     }

@@ -2,6 +2,7 @@
 import type { Leases } from './leases.ts';
 import type { OrderedMap } from './ordered-map.ts';
 import type { RevisionIndex } from './revision-index.ts';
+import type { Stamps } from './stamps.ts';
 import type { Versions } from './versions.ts';
 
 /** Memory usage, in bytes and counts. */
@@ -15,7 +16,7 @@ export interface Held {
   readonly unusedBytes: number;
   /** Approximate size of the index of keys and of the leases, which are in the JavaScript heap. */
   readonly heapBytes: number;
-  /** Slabs, heap and the index by revision together: what the quota counts. */
+  /** Slabs, heap, the index by revision and the stamps together: what the quota counts. */
   readonly totalBytes: number;
 }
 
@@ -26,11 +27,13 @@ interface StoreParts {
   readonly versions: Versions;
   readonly leases: Leases;
   readonly byRevision: RevisionIndex;
+  readonly stamps: Stamps;
 }
 
 export function heldBy({ size: keys, keyBytes }: OrderedMap<number>, store: StoreParts): Held {
   const { count: versions, slabBytes: versionBytes, unusedBytes } = store.versions.slabs;
   const heapBytes = keys * KEY_OVERHEAD_BYTES + keyBytes + store.leases.heldBytes;
-  const totalBytes = versionBytes + heapBytes + store.byRevision.size * Float64Array.BYTES_PER_ELEMENT;
+  const indexBytes = store.byRevision.size * Float64Array.BYTES_PER_ELEMENT;
+  const totalBytes = versionBytes + heapBytes + indexBytes + store.stamps.bytes;
   return { keys, versions, versionBytes, unusedBytes, heapBytes, totalBytes };
 }

@@ -40,6 +40,7 @@ import { Sessions } from './sessions.ts';
 import { restoreParts } from './snapshot-restore.ts';
 import { defaultSnapshotRule, type SnapshotRule, SnapshotSchedule } from './snapshot-schedule.ts';
 import { MachineSnapshot } from './snapshot-view.ts';
+import type { RevisionAt, Stamps, StoredStamp } from './stamps.ts';
 import { atOnce, type Steps } from './steps.ts';
 import { Store, type StoreView } from './store.ts';
 import { deleteRange, deletionBytes, put, putError, transact } from './transaction.ts';
@@ -54,7 +55,7 @@ export type OperationResult =
   | { readonly kind: 'leaseGrant'; readonly response: LeaseGrantResponse }
   | { readonly kind: 'leaseRevoke'; readonly response: LeaseRevokeResponse }
   | { readonly kind: 'leaseRenew'; readonly response: LeaseRenewals }
-  | { readonly kind: 'leaseEnd'; readonly response: { readonly header: ResponseHeader } }
+  | { readonly kind: 'leaseEnd' | 'clock'; readonly response: { readonly header: ResponseHeader } }
   | { readonly kind: 'admin'; readonly response: { readonly header: ResponseHeader; readonly hasChanged: boolean } }
   | { readonly kind: 'error'; readonly error: EtcdError };
 
@@ -104,6 +105,8 @@ export class KeyValueMachine {
   readonly #schedule: SnapshotSchedule;
   #appliedUpTo: Slot = 0;
   #running: Running | null = null;
+  /** That of the entry which is being executed. */
+  #stamp: StoredStamp | undefined;
   /** Since it was made or restored. Read-only outside this class. */
   hasExecutedLarge = false;
 
@@ -152,6 +155,13 @@ export class KeyValueMachine {
   get leases(): Pick<Leases, 'all' | 'get' | 'keysOf' | 'size'> {
     return this.#store.leases;
   }
+  get stamps(): Pick<Stamps, 'of' | 'isUsed' | 'lastUnixMs' | 'lastRevision'> {
+    return this.#store.stamps;
+  }
+  /** The revision that the store had at that time, if the history says so. */
+  revisionAt(unixMs: number): RevisionAt {
+    return this.#store.stamps.revisionAt(unixMs, this.#store);
+  }
   /** Memory usage; compaction and `sweep` lower it. */
   get held(): Held {
     return this.#store.held;
@@ -185,7 +195,9 @@ export class KeyValueMachine {
     if (slot !== this.#appliedUpTo + 1) throw new Error(`slot ${slot} cannot follow slot ${this.#appliedUpTo}`);
     const command = value.length > 0 && !isConfigurationValue(value) ? decodeCommand(value) : null;
     if (command === null || !this.#sessions.admit(command)) return this.#end(null, value.length);
-    const { request, operation, user } = command;
+    const { request, operation, user, stamp } = command;
+    this.#stamp = stamp;
+    if (stamp !== undefined) this.#store.stamps.witness(this.#store.revision, stamp.atUnixMs);
     if (operation.isLarge) this.hasExecutedLarge = true;
     const error = this.admin.refusal(operation, user) ?? checkOperation(operation);
     const change = error ? ({ kind: 'error', error } as const) : this.#change(operation);
@@ -285,6 +297,7 @@ export class KeyValueMachine {
       leases: this.#store.leases.states(),
       schedule: this.#schedule.state,
       admin: this.admin.content(),
+      stamps: this.#store.stamps.isUsed ? this.#store.stamps.openView(this.#store.compactedUpTo) : null,
     });
   }
 
@@ -317,7 +330,7 @@ export class KeyValueMachine {
   }
 
   #end(applied: Applied | null, valueBytes: number): Applied | null {
-    this.#store.commit();
+    this.#store.commit(this.#stamp);
     this.#appliedUpTo += 1;
     this.#schedule.applied(this.#appliedUpTo, valueBytes, this.#store.storedBytes);
     return applied;
@@ -349,6 +362,12 @@ export class KeyValueMachine {
         const outcome = this.admin.change(operation.request);
         if (typeof outcome !== 'boolean') return { kind: 'error', error: outcome };
         return { kind: 'admin', response: { header: revisionHeader(this.#store.revision), hasChanged: outcome } };
+      }
+      case 'clock': {
+        const { stamps, revision } = this.#store;
+        const unixMs = this.#stamp?.atUnixMs ?? Infinity;
+        if (operation.request.wrongUnixMs === stamps.lastUnixMs && unixMs < stamps.lastUnixMs) stamps.setBack(unixMs);
+        return { kind: 'clock', response: { header: revisionHeader(revision) } };
       }
     }
   }
@@ -385,7 +404,7 @@ export class KeyValueMachine {
     for (const { id, renewedAt } of ends) {
       if (this.#store.leases.get(id)?.renewedAt !== renewedAt) continue;
       yield* this.#store.endLease(id);
-      this.#store.commit();
+      this.#store.commit(this.#stamp);
     }
     return { kind: 'leaseEnd', response: { header: revisionHeader(this.#store.revision) } };
   }

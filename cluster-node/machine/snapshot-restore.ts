@@ -23,8 +23,10 @@ import {
   SESSION_BYTES,
   SNAPSHOT_FORMAT,
   SnapshotFormatError,
+  STAMPED_SNAPSHOT_FORMAT,
 } from '../formats/snapshot-format.ts';
 import type { SnapshotSchedule } from './snapshot-schedule.ts';
+import { StampReader } from './snapshot-stamps.ts';
 import type { Store } from './store.ts';
 import { type NewVersion, NO_VERSION, type VersionRef } from './versions.ts';
 
@@ -81,6 +83,8 @@ class Builder {
   #bootsOfOrigin = new Set<number>();
   /** null: the format has none. */
   #adminPieces: Buffer[] | null = null;
+  /** null: the format has no stamps. */
+  #stamps: StampReader | null = null;
   #key: Uint8Array | null = null;
   #keyText: KeyText = '';
   /** The key's version that was read last; null before its first. */
@@ -154,6 +158,10 @@ class Builder {
         return 'a pair is too short';
       case recordKind.deletion:
         return this.#deletion(payload);
+      case recordKind.author:
+      case recordKind.stamps:
+      case recordKind.clock:
+        return this.#stamps === null ? 'stamps are out of place' : this.#stamps.take(kind, payload);
       case recordKind.end:
         return this.#end(payload);
       default:
@@ -164,9 +172,9 @@ class Builder {
   #header(payload: Buffer): string | null {
     if (payload.length < 4) return 'the header is too short';
     const format = payload.readUInt32LE(0);
-    if (format === ADMIN_SNAPSHOT_FORMAT) this.#adminPieces = [];
+    if (format === ADMIN_SNAPSHOT_FORMAT || format === STAMPED_SNAPSHOT_FORMAT) this.#adminPieces = [];
     else if (format !== SNAPSHOT_FORMAT)
-      return `it has format ${format}, and this version of Synod reads format ${SNAPSHOT_FORMAT} or ${ADMIN_SNAPSHOT_FORMAT}`;
+      return `it has format ${format}, and this version of Synod reads formats ${SNAPSHOT_FORMAT} to ${STAMPED_SNAPSHOT_FORMAT}`;
     if (payload.length !== HEADER_BYTES) return 'the header has a wrong length';
     const slot = u64(payload, 4);
     const revision = u64(payload, 12);
@@ -182,6 +190,7 @@ class Builder {
     this.#revision = revision;
     this.#compactedUpTo = compacted - 1;
     const { store, schedule } = this.#parts;
+    if (format === STAMPED_SNAPSHOT_FORMAT) this.#stamps = new StampReader(store.stamps, revision);
     store.restoreState({ revision, compactedUpTo: compacted - 1, hash: payload.readUInt32LE(28), storedBytes });
     schedule.restore({ lastDueSlot, bytesThen, bytesSince });
     return null;
@@ -282,7 +291,9 @@ class Builder {
     if (this.#key !== null && this.#newer === null) return 'a key has no versions';
     if (payload.readUInt32LE(16) !== this.#crc) return 'the checksum of the stream does not match';
     if (u64(payload, 0) !== this.#keys || u64(payload, 8) !== this.#versions) return 'keys or versions are missing';
+    if (this.#stamps?.isWhole === false) return 'the stamps have no end';
     this.#isEnded = true;
+    if (this.#stamps !== null && this.#adminPieces?.length === 0) return null;
     return this.#adminPieces && this.#admin(Buffer.concat(this.#adminPieces));
   }
 

@@ -21,8 +21,11 @@ import {
   recordKind,
   SESSION_BYTES,
   SNAPSHOT_FORMAT,
+  STAMPED_SNAPSHOT_FORMAT,
 } from '../formats/snapshot-format.ts';
 import type { SnapshotScheduleState } from './snapshot-schedule.ts';
+import { writeStamps } from './snapshot-stamps.ts';
+import type { StampView } from './stamps.ts';
 import type { StoreView } from './store.ts';
 import { NO_VERSION, type VersionRef, type Versions } from './versions.ts';
 
@@ -39,6 +42,7 @@ export class MachineSnapshot {
   readonly #leases: readonly Lease[];
   readonly #schedule: SnapshotScheduleState;
   readonly #admin: AdminContent | null;
+  readonly #stamps: StampView | null;
 
   constructor(parts: {
     slot: Slot;
@@ -47,6 +51,7 @@ export class MachineSnapshot {
     leases: Lease[];
     schedule: SnapshotScheduleState;
     admin: AdminContent | null;
+    stamps: StampView | null;
   }) {
     this.slot = parts.slot;
     this.#view = parts.view;
@@ -54,6 +59,7 @@ export class MachineSnapshot {
     this.#leases = parts.leases;
     this.#schedule = parts.schedule;
     this.#admin = parts.admin;
+    this.#stamps = parts.stamps;
   }
 
   /**
@@ -75,7 +81,12 @@ export class MachineSnapshot {
         if (out.hasFull) yield* out.full();
       }
       if (this.#admin !== null) writeAdmin(out, this.#admin);
-      yield* this.#keys(out);
+      const written = yield* this.#keys(out);
+      if (this.#stamps !== null)
+        for (const _ of writeStamps(this.#stamps, (kind, payload) => out.record(kind, payload.length).bytes(payload)))
+          yield* out.rest();
+      const crc = out.crc();
+      out.record(recordKind.end, END_BYTES).u64(written.keys).u64(written.versions).u32(crc);
       yield* out.rest();
     } finally {
       this.close();
@@ -95,7 +106,8 @@ export class MachineSnapshot {
   #writeHeader(out: ChunkWriter): void {
     const { revision, compactedUpTo, hash, storedBytes } = this.#view;
     const { lastDueSlot, bytesThen, bytesSince } = this.#schedule;
-    const format = this.#admin === null ? SNAPSHOT_FORMAT : ADMIN_SNAPSHOT_FORMAT;
+    const unstamped = this.#admin === null ? SNAPSHOT_FORMAT : ADMIN_SNAPSHOT_FORMAT;
+    const format = this.#stamps === null ? unstamped : STAMPED_SNAPSHOT_FORMAT;
     out.record(recordKind.header, HEADER_BYTES).u32(format).u64(this.slot).u64(revision);
     out
       .u64(compactedUpTo + 1)
@@ -106,7 +118,7 @@ export class MachineSnapshot {
       .u64(bytesSince);
   }
 
-  *#keys(out: ChunkWriter): Generator<Uint8Array, void, void> {
+  *#keys(out: ChunkWriter): Generator<Uint8Array, { keys: number; versions: number }, void> {
     const { versions, revision, compactedUpTo } = this.#view;
     const written = { keys: 0, versions: 0 };
     let looked = 0;
@@ -124,12 +136,12 @@ export class MachineSnapshot {
         isFirst = false;
         writeVersion(out, versions, ref);
         written.versions++;
+        this.#stamps?.mark(versions.revision(ref));
         if (out.hasFull) yield* out.full();
         if (versions.isLastKept(ref, compactedUpTo)) break;
       }
     }
-    const crc = out.crc();
-    out.record(recordKind.end, END_BYTES).u64(written.keys).u64(written.versions).u32(crc);
+    return written;
   }
 }
 

@@ -318,9 +318,9 @@ describe('damage', () => {
 
   test('another format is refused by name', async () => {
     const bytes = await sample();
-    bytes.writeUInt32LE(3, 5);
+    bytes.writeUInt32LE(4, 5);
     await expect(KeyValueMachine.restore([bytes])).rejects.toThrow(
-      /format 3, and this version of Synod reads format 1/,
+      /format 4, and this version of Synod reads formats 1 to 3/,
     );
   });
 });

@@ -13,6 +13,7 @@ import { type Held, heldBy } from './held.ts';
 import { Leases } from './leases.ts';
 import { type KeyText, keyText, type MapEntry, OrderedMap } from './ordered-map.ts';
 import { RevisionIndex } from './revision-index.ts';
+import { Stamps, type StoredStamp } from './stamps.ts';
 import { type Steps, sortedInSteps } from './steps.ts';
 import { Sweeper } from './sweeper.ts';
 import { type NewVersion, NO_VERSION, type VersionRef, Versions } from './versions.ts';
@@ -62,9 +63,10 @@ export class Store {
   /** It includes the changes of the open transaction. Read-only outside the store. */
   readonly byRevision = new RevisionIndex(this.versions);
   readonly leases = new Leases();
+  readonly stamps = new Stamps();
   /** The newest version of each key. */
   readonly #keys = new OrderedMap<VersionRef>(this.versions);
-  readonly #sweeper = new Sweeper(this.#keys, this.versions, this.byRevision);
+  readonly #sweeper = new Sweeper(this.#keys, this);
   readonly #views = new Set<StoreView>();
   #revision = 1;
   #compactedUpTo = -1;
@@ -231,7 +233,8 @@ export class Store {
   }
 
   /** Ends the open transaction; returns the store's resulting revision. */
-  commit(): number {
+  commit(stamp?: StoredStamp): number {
+    if (stamp !== undefined && this.#changes > 0) this.stamps.add(this.visibleRevision, stamp.atUnixMs, stamp.author);
     this.#revision = this.visibleRevision;
     this.#changes = 0;
     return this.#revision;

@@ -1,11 +1,12 @@
 /**
  * Frees the versions that a compaction dropped. A compaction takes effect at once, because readers check
  * `compactedUpTo`. The memory is freed afterwards, in steps that examine a bounded number of versions. A first pass
- * over all keys drops versions; if that leaves holes in the slabs, further passes move the remaining versions. Its
- * progress has no visible effect.
+ * over all keys drops versions, and finds the stamps that are still needed. If it leaves holes in the slabs, further
+ * passes move the remaining versions. Its progress has no visible effect.
  */
 import type { KeyText, MapEntry, OrderedMap } from './ordered-map.ts';
 import type { RevisionIndex } from './revision-index.ts';
+import type { Stamps } from './stamps.ts';
 import { NO_VERSION, type VersionRef, type Versions } from './versions.ts';
 
 /**
@@ -21,11 +22,16 @@ interface Cursor {
 
 /** Moving so many bytes counts as examining one more version. */
 const BYTES_PER_VERSION = 1024;
+/** Trimming a page of stamps counts as examining so many versions. */
+const VERSIONS_PER_PAGE = 512;
 
 export class Sweeper {
   readonly #keys: OrderedMap<VersionRef>;
   readonly #versions: Versions;
   readonly #index: RevisionIndex;
+  readonly #stamps: Stamps;
+  /** That of the last dropping pass. */
+  #trim: ReturnType<Stamps['beginTrim']> | null = null;
   /** The versions dropped by a compaction at this revision have been freed, apart from the pass in progress. */
   #sweptUpTo = -1;
   #pass: 'none' | 'dropping' | 'moving' = 'none';
@@ -36,10 +42,11 @@ export class Sweeper {
   /** Versions that the present step may still examine. */
   #left = 0;
 
-  constructor(keys: OrderedMap<VersionRef>, versions: Versions, index: RevisionIndex) {
-    this.#index = index;
+  constructor(keys: OrderedMap<VersionRef>, store: { versions: Versions; byRevision: RevisionIndex; stamps: Stamps }) {
+    this.#index = store.byRevision;
+    this.#stamps = store.stamps;
     this.#keys = keys;
-    this.#versions = versions;
+    this.#versions = store.versions;
   }
 
   /**
@@ -61,6 +68,7 @@ export class Sweeper {
     if (horizon > this.#sweptUpTo) {
       this.#sweptUpTo = horizon;
       this.#index.dropBefore(horizon);
+      this.#trim = this.#stamps.beginTrim(horizon);
       this.#begin('dropping');
     } else if (this.#hasMoved && !this.#versions.slabs.isHeldBack) {
       this.#hasMoved = false;
@@ -75,6 +83,12 @@ export class Sweeper {
   }
 
   #endPass(): void {
+    if (this.#trim?.steps.next().done === false) {
+      this.#left -= VERSIONS_PER_PAGE;
+      this.#walk = null;
+      return;
+    }
+    this.#trim = null;
     this.#hasMoved = this.#pass === 'moving';
     if (this.#pass === 'dropping' && this.#versions.slabs.chooseSlabsToEmpty()) this.#begin('moving');
     else this.#pass = 'none';
@@ -96,6 +110,7 @@ export class Sweeper {
       const losesKey = isLast && previous !== NO_VERSION && versions.isDeletion(version);
       if (losesKey && !this.#isStillThere(place)) return this.#again(place);
       if (isLast) versions.setPrevious(version, NO_VERSION);
+      if (isLast) this.#trim?.view.mark(versions.revision(version));
       if (losesKey) this.#replace(place, versions.addDeletion(versions.revision(version), versions.key(previous)));
       return placeAt(place, { newer: version, version: previous, isDropping: isLast });
     }

@@ -16,7 +16,7 @@ afterEach(async () => {
   for (const close of closing.splice(0).reverse()) await close();
 });
 
-const nobody = { isPatient: true, user: () => undefined };
+const nobody = { isPatient: true, user: () => undefined, author: () => '' };
 const base64 = (text: string) => Buffer.from(text).toString('base64');
 
 async function serve(bounds = defaultClientBounds): Promise<{ port: number; node: SingleMachinePort }> {

@@ -3,6 +3,7 @@ import { compare, hash } from 'bcryptjs';
 import type { NodePort, NodeUnavailableError, Requester } from '../../cluster-node/api/port.ts';
 import { firstConfiguration } from '../../cluster-node/contract/configuration.ts';
 import { OWN_RELEASE, type PeerRelease } from '../../cluster-node/contract/peer-release.ts';
+import { NODE_AUTHOR } from '../../cluster-node/contract/stamp.ts';
 import { encodeCommand, type Operation } from '../../cluster-node/machine/command.ts';
 import { KeyValueMachine, type OperationResult } from '../../cluster-node/machine/machine.ts';
 import { Watches } from '../../cluster-node/machine/watches.ts';
@@ -40,6 +41,8 @@ export class SingleMachinePort implements NodePort {
   hasLeader = true;
   readonly isShut = false;
   peerRelease: PeerRelease | null = OWN_RELEASE;
+  recordChanges = false;
+  nowUnixMs = () => Date.now();
   barriers = 0;
   scrapes = 0;
   trouble: { noSpace: boolean; corrupt: boolean } | null = null;
@@ -69,7 +72,13 @@ export class SingleMachinePort implements NodePort {
   propose(operation: Operation, _timeoutMs?: number, by?: Requester): Promise<OperationResult> {
     if (this.failure) return Promise.reject(this.failure);
     const slot = this.machine.appliedUpTo + 1;
-    const envelope = { request: { origin: 1, boot: 7, sequence: slot }, acknowledgedBelow: slot, user: by?.user };
+    const stamp = this.recordChanges ? { atUnixMs: this.nowUnixMs(), author: by?.author ?? NODE_AUTHOR } : undefined;
+    const envelope = {
+      request: { origin: 1, boot: 7, sequence: slot },
+      acknowledgedBelow: slot,
+      user: by?.user,
+      stamp,
+    };
     const applied = this.machine.apply(slot, encodeCommand(envelope, operation));
     if (!applied) throw new Error('a fresh command was not applied');
     this.watches.onApplied();

@@ -162,7 +162,12 @@ test('damaged conversations do no harm', async () => {
     ]),
     limits: { maxMessageBytes: 2000, maxTimeoutMs: 1000 },
     refuse: () => null,
-    callerOf: () => new Caller({ port: node, tokens: new Tokens(node, Date.now), commonName: () => '' }, null, true),
+    callerOf: () =>
+      new Caller(
+        { port: node, tokens: new Tokens(node, Date.now), commonName: () => '', authorOf: () => '' },
+        null,
+        true,
+      ),
     beginCall: countCalls(node.meter, { methods: new Map(), streams: new Map(), conversations: new Map() })(
       new Socket(),
     ),

@@ -37,6 +37,7 @@ export function inspectionMethods(port: NodePort): [string, UnaryMethod][] {
     method('Find', inspections.Find.request, findKeys),
     method('Sizes', inspections.Sizes.request, sizesOf),
     method('Versions', inspections.Versions.request, versionsOf),
+    method('RevisionAt', inspections.RevisionAt.request, ({ machine }, { unixMs }) => machine.revisionAt(unixMs)),
     method('Leases', inspections.Leases.request, listLeases),
     method('Locks', inspections.Locks.request, listLocks),
     method('LeaseClients', inspections.LeaseClients.request, leaseClients),

@@ -12,6 +12,7 @@ import { NO_VERSION, type VersionRef, type Versions } from '../../machine/versio
 import { fail } from '../calls.ts';
 import type { NodePort } from '../port.ts';
 import { matcherOf } from './matcher.ts';
+import { stampOf } from './stamps.ts';
 
 export type Port = Pick<NodePort, 'machine'>;
 type Scanning = Pick<InspectionRequest<'Find'>, 'prefix' | 'from' | 'revision'>;
@@ -110,9 +111,10 @@ export function* sizesOf(port: Port, request: InspectionRequest<'Sizes'>): Steps
 }
 
 export function versionsOf(
-  { machine: { keys } }: Port,
+  port: Port,
   { key, upTo, limit }: InspectionRequest<'Versions'>,
 ): InspectionAnswer<'Versions'> {
+  const { keys } = port.machine;
   const { versions, compactedUpTo } = keys;
   let ref = NO_VERSION;
   keys.forEachFrom(key, (newest, first) => {
@@ -129,6 +131,7 @@ export function versionsOf(
       version: versions.version(ref),
       valueBytes: versions.valueBytes(ref),
       lease: leaseOf(versions, ref),
+      stamp: stampOf(port, revision),
     });
     ref = versions.isLastKept(ref, compactedUpTo) ? NO_VERSION : versions.at(ref, revision - 1);
   }

@@ -13,6 +13,7 @@ import { AuthStore, type Outcome, ROOT } from './auth-store.ts';
 import { type Need, Rights } from './rights.ts';
 
 const MAX_ALARMS = 256;
+const PASS_ALARMS = new Set<Operation['kind']>(['admin', 'leaseRenew', 'leaseEnd', 'clock']);
 
 export class AdminState {
   readonly auth = new AuthStore();
@@ -97,7 +98,7 @@ export class AdminState {
   }
 
   #alarmAgainst({ kind, request }: Operation): EtcdError | null {
-    if (this.#alarms.length === 0 || kind === 'admin' || kind === 'leaseRenew' || kind === 'leaseEnd') return null;
+    if (this.#alarms.length === 0 || PASS_ALARMS.has(kind)) return null;
     if (this.#alarms.some(({ type }) => type === AlarmType.CORRUPT)) return etcdErrors.corrupt;
     const grows = kind === 'put' || kind === 'leaseGrant' || (kind === 'txn' && hasPut(request));
     return grows ? etcdErrors.noSpace : null;
@@ -118,5 +119,5 @@ export class AdminState {
 /** Operations that nodes propose on behalf of no user. */
 function isHousekeeping({ kind, request }: Operation): boolean {
   if (kind === 'admin') return request.verb === 'signer add';
-  return kind === 'leaseRenew' || kind === 'leaseEnd' || kind === 'compact';
+  return kind === 'leaseRenew' || kind === 'leaseEnd' || kind === 'compact' || kind === 'clock';
 }

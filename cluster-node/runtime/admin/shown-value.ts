@@ -105,6 +105,8 @@ function shownOperation(operation: Exclude<Operation, { kind: 'txn' }>): ShownOp
       return { kind: 'other', name: `revoke lease ${leaseName(operation.request.ID)}` };
     case 'leaseRenew':
       return { kind: 'other', name: `renew ${leaseNames(operation.request)}` };
+    case 'clock':
+      return { kind: 'other', name: operation.request.wrongUnixMs === 0 ? 'note the time' : 'set wrong times back' };
     case 'admin':
       return { kind: 'other', name: changeInWords(operation.request) };
     case 'leaseEnd': {

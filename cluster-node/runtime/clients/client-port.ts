@@ -29,6 +29,7 @@ import type { MemoryWatch } from '../telemetry/memory-watch.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
 import type { ServingGate } from './serving-gate.ts';
 import { snapshotSource } from './snapshot-source.ts';
+import { Stamper } from './stamper.ts';
 import type { LargeWrites } from '../state/large-writes.ts';
 import type { ReplicaCheck } from '../state/replica-check.ts';
 import type { StateKeeper } from '../state/state-keeper.ts';
@@ -45,7 +46,10 @@ export const activatedAlarm = {
 } as const;
 
 export interface ClientPortParts {
-  readonly config: Pick<NodeConfig, 'clusterId' | 'generation' | 'seed' | 'electionTimeoutMs' | 'autoCompaction'>;
+  readonly config: Pick<
+    NodeConfig,
+    'clusterId' | 'generation' | 'seed' | 'electionTimeoutMs' | 'autoCompaction' | 'recordChanges'
+  >;
   readonly self: MemberAddress;
   readonly boot: number;
   readonly meters: NodeMeters;
@@ -73,6 +77,7 @@ export class ClientPort implements NodePort {
   readonly watches: Watches;
   readonly passwords = new ThreadedPasswords();
   readonly leases: LeaseWarden;
+  readonly stamper: Stamper;
   isStopping = false;
   readonly #parts: ClientPortParts;
   readonly #caughtUp: CaughtUpWatch;
@@ -88,6 +93,13 @@ export class ClientPort implements NodePort {
         for (const member of parts.membership.slots)
           if (member !== parts.self.memberSlot) parts.links.sendCall(member, { leaseAges });
       },
+    });
+    this.stamper = new Stamper(this, {
+      isWanted: parts.config.recordChanges ?? false,
+      nowMs: () => performance.now(),
+      nowUnixMs: () => Date.now(),
+      leads: this.#leads,
+      tell: (member, unixMs) => parts.links.sendCall(member, { unixMs }),
     });
     this.#caughtUp = new CaughtUpWatch({
       read: (timeoutMs) => parts.pending.ownRead(timeoutMs),
@@ -115,6 +127,7 @@ export class ClientPort implements NodePort {
   tick(nowMs: number): void {
     this.#parts.pending.expire();
     this.leases.tick(nowMs);
+    this.stamper.tick(nowMs);
     this.#compactor?.tick(nowMs, this.#leads);
     this.#caughtUp.tick();
     const { alarms } = this.#parts;
@@ -207,7 +220,8 @@ export class ClientPort implements NodePort {
     }
     const { sequence, acknowledgedBelow } = pending.next();
     const request = this.requestId(sequence);
-    const value = encodeCommand({ request, acknowledgedBelow, user: by?.user }, operation);
+    const stamp = this.stamper.stamp(by?.author);
+    const value = encodeCommand({ request, acknowledgedBelow, user: by?.user, stamp }, operation);
     meters.tally.counts.requestBytes += value.length;
     const result = pending.proposal(sequence, timeoutMs);
     loop.submit({ kind: 'propose', request, value, waitMs: leaderWaitMs(timeoutMs, by) });

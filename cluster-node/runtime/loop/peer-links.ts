@@ -7,6 +7,7 @@ import type { Configuration } from '../../contract/configuration.ts';
 import { type Gossip, type MemberCall, type MemberCallFrame, memberCallIn } from '../../contract/member-call.ts';
 import type { MemberAddress } from '../../contract/node-config.ts';
 import type { MemberEndpoint } from '../../machine/admin/admin-change.ts';
+import type { KeyValueMachine } from '../../machine/machine.ts';
 import type { Input } from '../../paxos/interface.ts';
 import type { DigestFrame, Hello } from '../../peer/codec.ts';
 import type { PeerTls } from '../../peer/identity.ts';
@@ -57,8 +58,8 @@ export interface PeerLinksParts {
   readonly onSuperseded: (generationId: string) => void;
   readonly hasServed: () => boolean;
   readonly loaded: { readonly config: Pick<NodeConfig, 'generation'> };
-  /** True once the log holds entries that an older release cannot execute. */
-  readonly needsCurrentRelease: () => boolean;
+  /** Tells whether the log holds entries that an older release cannot execute. */
+  readonly machine: () => Pick<KeyValueMachine, 'admin' | 'stamps'>;
   readonly serveSnapshot: (from: string, socket: Socket) => void;
   readonly onBackupConnection?: (socket: TLSSocket) => void;
 }
@@ -187,12 +188,17 @@ export class PeerLinks {
 
   /** Notes the member's release. Returns why it must be refused, or null. */
   #meet(member: MemberSlot, release: PeerRelease): string | null {
-    const { membership, alarms, needsCurrentRelease } = this.#parts;
+    const { membership, alarms, machine } = this.#parts;
     const name = membership.nameOf(member);
     this.#releases.set(member, release);
-    if (release !== 'first') alarms.clear({ kind: 'peerRelease', memberSlot: member, text: `${name} is upgraded` });
-    if (release !== 'first' || !needsCurrentRelease()) return null;
-    const flaw = `${name} runs an older release of Synod, which cannot read this cluster's users, roles and alarms: upgrade it`;
+    const unread =
+      (machine().admin.isUsed && !isAtLeast(release, 'administration') && 'users, roles and alarms') ||
+      (machine().stamps.isUsed && !isAtLeast(release, 'stamps') && 'times and authors of changes');
+    if (!unread) {
+      alarms.clear({ kind: 'peerRelease', memberSlot: member, text: `${name} is upgraded` });
+      return null;
+    }
+    const flaw = `${name} runs an older release of Synod, which cannot read this cluster's ${unread}: upgrade it`;
     if (membership.slots.includes(member)) alarms.raise({ kind: 'peerRelease', memberSlot: member, text: flaw });
     return flaw;
   }

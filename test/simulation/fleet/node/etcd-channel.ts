@@ -13,6 +13,7 @@ import { snapshotMethods } from '../../../../cluster-node/api/snapshot-service.t
 import { Tokens } from '../../../../cluster-node/api/tokens.ts';
 import { CONSOLE_USER } from '../../../../cluster-node/contract/console-user.ts';
 import { ETCD_SNAPSHOT, OWN_SNAPSHOT } from '../../../../cluster-node/contract/snapshot-preamble.ts';
+import { authorText } from '../../../../cluster-node/contract/stamp.ts';
 import { grpcCode } from '../../../../cluster-node/machine/errors.ts';
 import { CountedCall } from '../../../../cluster-node/metrics/clients/counted-call.ts';
 import { MethodMeter } from '../../../../cluster-node/metrics/clients/method-meter.ts';
@@ -157,7 +158,9 @@ function serviceOf({ parts: { port } }: NodeProcess, commonName: () => string): 
     streams: new Map(snapshotMethods(port)),
     conversations: new Map(),
   });
-  return { ...methods, caller: new Caller({ port, tokens: new Tokens(port, Date.now), commonName }, null, false) };
+  const authorOf = (user: string | null) => authorText({ address: '', certificate: commonName(), user });
+  const caller = new Caller({ port, tokens: new Tokens(port, Date.now), commonName, authorOf }, null, false);
+  return { ...methods, caller };
 }
 
 function unknownMethod(): never {

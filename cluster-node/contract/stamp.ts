@@ -1,0 +1,70 @@
+/** When a revision was made, and by whom. */
+import * as z from 'zod';
+import { clientName, clientSchema, isConsole } from './client-calls.ts';
+
+/** A console names its operator and the reason of a change in these headers, percent-encoded. Other clients cannot. */
+export const OPERATOR_HEADER = 'synod-operator';
+export const WHY_HEADER = 'synod-why';
+export const MOST_OPERATOR_LENGTH = 128;
+export const MOST_WHY_LENGTH = 500;
+
+/** The texts are the client's: print them as text. */
+export const authorSchema = z.discriminatedUnion('kind', [
+  clientSchema.extend({ kind: z.literal('client') }),
+  /** `operator` null: the console has not named one. `address` empty: it came through SSH. */
+  z.object({
+    kind: z.literal('console'),
+    address: z.string(),
+    operator: z.string().nullable(),
+    why: z.string().nullable(),
+  }),
+  /** A lease has expired. `lease` is written as etcdctl writes it; null: the keys that had it are compacted. */
+  z.object({ kind: z.literal('expiry'), lease: z.string().nullable() }),
+]);
+export type Author = z.infer<typeof authorSchema>;
+
+export const stampSchema = z.object({ atUnixMs: z.number(), author: authorSchema });
+export type Stamp = z.infer<typeof stampSchema>;
+
+/** Who has called a node. */
+type Sender = z.infer<typeof clientSchema> & { operator?: string | undefined; why?: string | undefined };
+
+/** An author as commands and snapshots hold it, in ASCII. The machine does not read it. */
+export type AuthorText = string;
+/** The node itself, which changes keys only when their lease expires. */
+export const NODE_AUTHOR: AuthorText = '[]';
+
+const name = z.string().nullable();
+const senderTextSchema = z.tuple([z.string(), name, name, name.optional(), name.optional()]);
+
+export function authorText({ address, certificate, user, operator, why }: Sender): AuthorText {
+  const named = operator === undefined && why === undefined ? [] : [operator ?? null, why ?? null];
+  const escaped = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  return JSON.stringify([address, certificate, user, ...named]).replace(/[^ -~]/g, escaped);
+}
+
+/** null: the text names no author. The caller adds the lease of an expiry. */
+export function authorIn(text: AuthorText): Author | null {
+  if (text === NODE_AUTHOR) return { kind: 'expiry', lease: null };
+  try {
+    const [address, certificate, user, operator = null, why = null] = senderTextSchema.parse(JSON.parse(text));
+    const client = { address, certificate, user };
+    return isConsole(client) ? { kind: 'console', address, operator, why } : { kind: 'client', ...client };
+  } catch {
+    return null;
+  }
+}
+
+/** "api as ann at 10.0.0.7", "ann@laptop in a console at 10.0.0.9", "expiry of lease 694d9a1f3c5e7b00" */
+export function authorName(author: Author): string {
+  switch (author.kind) {
+    case 'client':
+      return clientName(author);
+    case 'console': {
+      const place = author.address === '' ? 'over SSH' : `at ${author.address}`;
+      return `${author.operator === null ? '' : `${author.operator} in `}a console ${place}`;
+    }
+    case 'expiry':
+      return author.lease === null ? 'expiry of a lease' : `expiry of lease ${author.lease}`;
+  }
+}
