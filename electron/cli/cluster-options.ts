@@ -33,6 +33,7 @@ const settingFlags = {
   maxRequestBytes: '--max-request-bytes <size>',
   maxConnections: '--max-connections <number>',
   backupEveryMs: '--backup-every <time>',
+  recordChanges: '--record-changes <on|off>',
   leaderSite: '--leader-site <site>',
   tlsSans: '--tls-san <names>',
 } as const satisfies Record<SettingName, string>;

@@ -124,7 +124,7 @@ export type HostEntry = z.output<typeof hostEntry>;
 const shortNames: Partial<Record<SettingName, string>> = { quotaBytes: 'quota', tlsSans: 'tls-san' };
 
 /** The name of a setting in the file. */
-function entryOfSetting(name: SettingName): string {
+export function entryOfSetting(name: SettingName): string {
   return shortNames[name] ?? name.replace(/Ms$/, '').replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 
@@ -230,7 +230,9 @@ export const clusterFileSchema = z
       .optional()
       .describe('Further CAs whose clients are admitted, each a path or a certificate.'),
     hosts: hostEntries.describe('One node runs on each. A name alone stands for a host of the fleet or ~/.ssh/config.'),
-    settings: settingEntries.prefault({}).describe('A setting that is left out has its default.'),
+    settings: settingEntries
+      .prefault({})
+      .describe('A setting that is left out has its default. Only record-changes stays as it is.'),
     proxy: proxyEntry.optional().describe('The HTTP proxy for alerts and S3, or "off". Left out: as it is.'),
     alerts: alertEntries.optional().describe('Where the nodes send alerts. Left out: as it is.'),
     backups: backupEntries.optional().describe('Scheduled backups. Without this section, they stay as they are.'),

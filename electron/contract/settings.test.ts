@@ -72,5 +72,6 @@ test('a change keeps the settings that it does not name', () => {
   expect(changedSettings(settings, { autoCompaction: null })).toStrictEqual({
     quotaBytes: 2e9,
     backupEveryMs: 21_600_000,
+    recordChanges: true,
   });
 });

@@ -33,6 +33,7 @@ export const settingsChangeSchema = z.strictObject({
   maxRequestBytes: shape.maxRequestBytes.nullish(),
   maxConnections: shape.maxConnections.nullish(),
   backupEveryMs: shape.backupEveryMs.nullish(),
+  recordChanges: shape.recordChanges.nullish(),
   leaderSite: shape.leaderSite.nullish(),
   tlsSans: shape.tlsSans.nullish(),
 });
@@ -60,7 +61,7 @@ interface SettingText {
   /** What may be typed. */
   readonly forms: string;
   /** Gets lower-case text without spaces. The schema checks the result. */
-  readonly read: (text: string) => Unreadable | number | string | Record<string, unknown> | string[] | null;
+  readonly read: (text: string) => Unreadable | true | number | string | Record<string, unknown> | string[] | null;
   /** Spaces separate its items, like commas. */
   readonly isList?: true;
   readonly show: (settings: ClusterSettings) => string;
@@ -148,6 +149,13 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
       return typeof ms === 'number' ? Math.round(ms) : ms;
     },
     show: ({ backupEveryMs }) => (backupEveryMs === undefined ? 'off' : showAmount(backupEveryMs, times)),
+  },
+  recordChanges: {
+    label: 'Record changes',
+    meaning: "keeps each change's time and author, and sends the log to the backups' store",
+    forms: 'on or off',
+    read: (text) => (['on', 'true', 'yes'].includes(text) ? true : ['off', 'false', 'no'].includes(text) ? null : text),
+    show: ({ recordChanges }) => (recordChanges ? 'on' : 'off'),
   },
   leaderSite: {
     label: 'Leader site',

@@ -1,7 +1,8 @@
 /** Plans the way from the present state, whichever it is, to what a file says. Changes nothing. */
 import { createHash } from 'node:crypto';
-import type { ClusterFile } from '../../../contract/cluster-file-format.ts';
+import { type ClusterFile, entryOfSetting } from '../../../contract/cluster-file-format.ts';
 import type { FilePlan, GivenFile } from '../../../contract/cluster-files.ts';
+import { changedSettings } from '../../../contract/settings.ts';
 import { emptySite } from '../../monitoring/status/leader-site.ts';
 import { plannedSurvival, risksIn } from '../../monitoring/status/survival.ts';
 import { remediesOf } from '../../state/failures/pure/advice.ts';
@@ -17,7 +18,7 @@ import { creation } from './new-cluster.ts';
 import type { FileReader, Objections, Steps } from './parts.ts';
 import { changes } from './present-cluster.ts';
 import { proxySteps } from './proxy-steps.ts';
-import { readClusterFile } from './read-file.ts';
+import { type ReadFile, readClusterFile } from './read-file.ts';
 
 export interface FileFacts extends Steps, Pick<FilePlan, 'newHosts' | 'survival' | 'secretFiles'> {
   readonly file: ClusterFile;
@@ -29,9 +30,9 @@ export interface FileFacts extends Steps, Pick<FilePlan, 'newHosts' | 'survival'
 /** Previews the change of each step. Throws FailureError `badClusterFile`. */
 export async function observeFile(parts: FileReader, given: GivenFile): Promise<FileFacts> {
   const read = readClusterFile(given.text, given.source);
-  const { file } = read;
   const hosts = await hostsOf(parts, read, given.folder);
-  const cluster = parts.store.listClusters().find(({ name }) => name === file.name) ?? null;
+  const cluster = parts.store.listClusters().find(({ name }) => name === read.file.name) ?? null;
+  const file = withPresentRecording(read, cluster);
   const files = namedFiles(parts, read, given.folder);
   const clientCas = await clientCasOf(parts, read, { files, cluster });
   const met = await meetHosts(parts, hosts);
@@ -71,6 +72,13 @@ export async function observeFile(parts: FileReader, given: GivenFile): Promise<
   }));
   const { secretFiles } = files;
   return { file, clientCas, secretFiles, cluster, newHosts, steps, onHosts: ofCluster.onHosts, survival, objections };
+}
+
+/** Recording ends the way back to earlier releases, so a file that does not name it must not begin it. */
+function withPresentRecording({ file, has }: ReadFile, cluster: StoredCluster | null): ClusterFile {
+  if (cluster === null || has(['settings', entryOfSetting('recordChanges')])) return file;
+  const settings = changedSettings(file.settings.settings, { recordChanges: cluster.settings?.recordChanges ?? null });
+  return { ...file, settings: { ...file.settings, settings } };
 }
 
 /** Pure. */

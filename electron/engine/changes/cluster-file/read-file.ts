@@ -11,6 +11,7 @@ export type Path = readonly PropertyKey[];
 
 export interface ReadFile {
   readonly file: ClusterFile;
+  readonly has: (path: Path) => boolean;
   /** Throws FailureError `badClusterFile` for the entry at this path. */
   readonly refuse: (path: Path, message: string) => never;
 }
@@ -38,7 +39,7 @@ export function readClusterFile(text: string, source: string): ReadFile {
   const tree = writtenTree(text, 'cluster', refuseAt);
   if (!isMap(tree)) return refuse([], 'a cluster file has the entries name and hosts; this file has none.');
   const parsed = clusterFileSchema.safeParse(valueOf(tree, clusterFileJsonSchema(), [], { offsets, refuse }));
-  if (parsed.success) return { file: parsed.data, refuse };
+  if (parsed.success) return { file: parsed.data, has: (path) => offsets.has(idOf(path)), refuse };
   const issues = parsed.error.issues.flatMap(causesOf);
   const { path = [], message = '' } = issues.toSorted((a, b) => offsetOf(a.path) - offsetOf(b.path))[0] ?? {};
   return refuse(path, offsets.has(idOf(path)) ? `${nameOf(path)}: ${message}.` : `${nameOf(path)} is missing.`);

@@ -25,6 +25,8 @@ export interface NodesToAsk {
   readonly isWorking?: (member: StoredMember) => boolean;
   /** The operator has chosen a single node, so no majority is needed. */
   readonly isOneNode?: boolean;
+  /** The operator's reason, which the revisions keep. */
+  readonly why?: string | null;
   /** The request changes something. */
   readonly mayChange?: boolean;
   /** What to do if it is unknown whether the change was made. Default: the advice for a key. */
@@ -56,7 +58,7 @@ export async function askNodes<T>(
     const { member } = way;
     if (isUnguarded && isRepeated) break;
     const startedAtMs = performance.now();
-    const client = new EtcdClient(way, timeouts);
+    const client = new EtcdClient({ ...way, why: nodes.why ?? null }, timeouts);
     try {
       return { value: await question(client, member), member, isRepeated };
     } catch (error) {

@@ -46,7 +46,7 @@ async function readOneByOne(client: EtcdClient, asked: KeyVersionsRequest): Prom
   while (pair !== undefined && versions.length < Math.min(asked.limit, MOST_READ_ONE_BY_ONE)) {
     const [written, version] = [Number(pair.modRevision), Number(pair.version)];
     const lease = pair.lease === 0n ? null : leaseText(pair.lease);
-    versions.push({ revision: written, readAt, version, valueBytes: pair.value.length, lease });
+    versions.push({ revision: written, readAt, version, valueBytes: pair.value.length, lease, stamp: null });
     readAt = written - 1;
     [pair] = version === 1 ? [] : await read(readAt).then(({ kvs }) => kvs, noneIfCompacted);
   }

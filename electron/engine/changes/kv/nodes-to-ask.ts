@@ -9,6 +9,7 @@ import type { NodesToAsk } from './ask-nodes.ts';
 export type NodesFor = (about: {
   clusterId: string;
   asKnownBy?: string | null;
+  why?: string | null;
 }) => Promise<NodesToAsk & { readonly maxRequestBytes: number }>;
 
 /** What everything needs that reads or changes a cluster's data. */
@@ -19,7 +20,7 @@ export interface DataParts {
 
 /** The leader comes first, then its followers. */
 export function nodesOfClusters({ store, ways, nodes }: LiveContext): NodesFor {
-  return async ({ clusterId, asKnownBy = null }) => {
+  return async ({ clusterId, asKnownBy = null, why = null }) => {
     const cluster = store.cluster(clusterId);
     const { working, leader } = nodes.status(clusterId);
     const rank = ({ memberSlot }: StoredMember) =>
@@ -32,6 +33,7 @@ export function nodesOfClusters({ store, ways, nodes }: LiveContext): NodesFor {
       isOneNode: asKnownBy !== null,
       isWorking: ({ memberSlot }) => nodes.status(clusterId).working.includes(memberSlot),
       maxRequestBytes,
+      why,
       ways: await ways.asConsole(cluster, inOrder),
     };
   };

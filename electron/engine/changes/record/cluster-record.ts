@@ -41,8 +41,11 @@ export type RecordedOperation = z.infer<typeof recordedOperationSchema>;
 const recordedHostSchema = hostAddressSchema.omit({ auth: true });
 
 export const clusterRecordSchema = z.object({
-  /** 2: it has fields that earlier releases would drop when they write it again. They refuse it instead. */
-  formatVersion: z.literal([1, 2]),
+  /**
+   * 2: it has fields that earlier releases would drop when they write it again. They refuse it instead.
+   * 3: the cluster records changes, so a console of 0.3.0 must not install its nodes.
+   */
+  formatVersion: z.literal([1, 2, 3]),
   /** Increases with each write by any console. */
   sequence: z.number().int().min(1),
   cluster: storedClusterSchema.omit({
@@ -84,7 +87,7 @@ export interface RecordParts {
 export function recordOf({ cluster, members, issuer, sequence, lastOperation }: RecordParts): ClusterRecord {
   // Removes fields that are not in the schema.
   return clusterRecordSchema.parse({
-    formatVersion: hasLaterFields({ cluster, members }) ? 2 : 1,
+    formatVersion: cluster.settings?.recordChanges ? 3 : hasLaterFields({ cluster, members }) ? 2 : 1,
     sequence,
     cluster,
     members: members.map(({ member, host }) => ({ ...member, host })),

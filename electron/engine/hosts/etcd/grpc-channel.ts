@@ -6,6 +6,7 @@
 import http2 from 'node:http2';
 import { Patience } from '../../../../cluster-node/basics/patience.ts';
 import { IMPATIENT_HEADER } from '../../../../cluster-node/contract/client-calls.ts';
+import { OPERATOR_HEADER, WHY_HEADER } from '../../../../cluster-node/contract/stamp.ts';
 import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
 import { spareFullCollections } from '../../state/computer/garbage.ts';
 import { FIRST_WINDOW_BYTES, sendPaced } from '../ssh/basics/paced-send.ts';
@@ -115,6 +116,7 @@ export class GrpcChannel {
   }
 
   #open({ session }: Connection, path: string, headers: Record<string, string>): http2.ClientHttp2Stream {
+    const { operator, why } = this.#endpoint;
     // Without a user-agent: a node would answer a request for a snapshot with etcd's database.
     return session.request({
       ':method': 'POST',
@@ -122,6 +124,8 @@ export class GrpcChannel {
       'content-type': 'application/grpc',
       te: 'trailers',
       [IMPATIENT_HEADER]: '1',
+      ...(operator && { [OPERATOR_HEADER]: encodeURIComponent(operator.toWellFormed()) }),
+      ...(why && { [WHY_HEADER]: encodeURIComponent(why.toWellFormed()) }),
       ...headers,
     });
   }

@@ -21,6 +21,9 @@ export interface EtcdEndpoint {
   /** PEM texts; null for plain HTTP/2. */
   readonly tls: { readonly ca: string; readonly cert: string; readonly key: string } | null;
   readonly tunnel?: Tunnel;
+  /** Who changes keys, and why. Nodes take these only from a console. */
+  readonly operator?: string;
+  readonly why?: string | null;
 }
 
 interface Tunnel {

@@ -5,6 +5,7 @@
  */
 import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import { localClientAddressOf } from '../../../../cluster-node/contract/node-addresses.ts';
+import { loginHere } from '../../state/audit/this-console.ts';
 import type { ClusterKeys, ConsoleTls } from '../../state/certificates/cluster-keys.ts';
 import { endpointOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
 import type { Carrier, EtcdEndpoint, Route } from '../etcd/open-session.ts';
@@ -108,7 +109,14 @@ export class ClientWays {
         this.#lastRoutes.set(nodeId, route);
       },
     };
-    return { member, endpoint: endpointOf(member), tls: wish.tls, tunnel, routeTaken: () => taken };
+    return {
+      member,
+      endpoint: endpointOf(member),
+      tls: wish.tls,
+      tunnel,
+      operator: loginHere(),
+      routeTaken: () => taken,
+    };
   }
 
   async #relay(

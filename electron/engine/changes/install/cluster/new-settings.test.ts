@@ -52,3 +52,20 @@ it.each<[ClusterSettings, ClusterSettings]>([
   const ways = [changed(more, less), changed(less, more), changed(more, more)];
   expect(ways.map((way) => settingLosses(way).length)).toEqual([1, 0, 0]);
 });
+
+it('names what recording changes ends, and what it costs to stop', () => {
+  const ways = [changed({}, { recordChanges: true }), changed({ recordChanges: true }, {})];
+  expect(ways.map((way) => settingLosses(way).length)).toEqual([1, 1]);
+});
+
+it.each([
+  ['0.3.0', '0.4.0-0123456789ab', 1],
+  ['0.4.0', '0.3.0-0123456789ab', 1],
+  ['0.4.0', '0.4.0-0123456789ab', 0],
+])(
+  'begins to record only after the upgrade: nodes say %s, and %s is installed',
+  (version, releaseVersion, refusals) => {
+    const cluster = { ...changed({}, { recordChanges: true }), releaseVersion };
+    expect(settingRefusals(statusWith({ version }), cluster)).toHaveLength(refusals);
+  },
+);

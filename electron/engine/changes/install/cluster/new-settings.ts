@@ -17,7 +17,11 @@ import type { StoredCluster } from '../../../state/store/records.ts';
 import { follow } from '../../runner/follow.ts';
 import type { ClusterContext } from '../host/context.ts';
 
-type Configured = Pick<StoredCluster, 'electionTimeoutMs' | 'settings' | 'lastApplied'>;
+type Configured = Pick<StoredCluster, 'electionTimeoutMs' | 'settings' | 'lastApplied'> & {
+  readonly releaseVersion?: string;
+};
+
+const BEFORE_RECORDING = /^0\.[0-3]\./;
 
 const isLower = (now: number | undefined, before: number | undefined, standard: number) =>
   (now ?? standard) < (before ?? standard);
@@ -46,6 +50,10 @@ const lossBy: Record<SettingName, (now: ClusterSettings, before: ClusterSettings
     isLower(now.maxConnections, before.maxConnections, DEFAULT_CONNECTIONS) && 'a node refuses further clients',
   backupEveryMs: (now, before) =>
     isLower(before.backupEveryMs, now.backupEveryMs, Infinity) && 'a loss of all disks costs more writes',
+  recordChanges: ({ recordChanges }) =>
+    recordChanges
+      ? 'the cluster and its later backups can never again be read by Synod 0.3.0 or earlier. If the backups have a store, the nodes send their log there too'
+      : 'later changes have no time and no author, and can be restored only from a backup',
   leaderSite: () => false,
   tlsSans: ({ tlsSans = [] }, before) =>
     (before.tlsSans ?? []).some((name) => !tlsSans.includes(name)) &&
@@ -65,7 +73,7 @@ export function settingRefusals(
   { members, quorumSize, cluster: { name } }: ClusterStatus,
   cluster: Configured,
 ): Advice[] {
-  const { settings = {}, electionTimeoutMs, lastApplied = cluster } = cluster;
+  const { settings = {}, electionTimeoutMs, lastApplied = cluster, releaseVersion = '' } = cluster;
   const { quotaBytes = Infinity, maxConnections = DEFAULT_CONNECTIONS } = settings;
   const samples = members.flatMap(({ observation }) => observation?.sample ?? []);
   const held = Math.max(
@@ -76,7 +84,11 @@ export function settingRefusals(
   const isTooFar = ({ peers }: NodeSample) =>
     peers.length >= quorumSize - 1 &&
     peers.filter(({ roundTripMs }) => (roundTripMs ?? 0) < electionTimeoutMs / 2).length < quorumSize - 1;
+  const beginsRecording = settings.recordChanges === true && lastApplied.settings?.recordChanges !== true;
   return [
+    beginsRecording &&
+      [releaseVersion, ...samples.map(({ version }) => version)].some((version) => BEFORE_RECORDING.test(version)) &&
+      'Changes can be recorded only after all nodes are upgraded, because a failed upgrade must be able to go back. Turn “Record changes” off, apply the plan, and then turn it on.',
     held > quotaBytes &&
       advice(
         `Keys and history take ${formatBytes(held)}, so a quota of ${formatBytes(quotaBytes)} would stop every put. Set a higher quota, or delete keys and compact the history first.`,
