@@ -15,6 +15,7 @@ import {
   locationOf,
   s3StoreSchema,
 } from '../../cluster-node/contract/backups.ts';
+import { restorableSchema } from '../../cluster-node/contract/periods.ts';
 import { formatDuration, listed } from '../../cluster-node/contract/wording.ts';
 
 /** `everyMs` null: off. A field that is missing is unknown. */
@@ -82,6 +83,8 @@ export const scheduledBackupsSchema = z.object({
   backups: z.array(scheduledBackupSchema),
   /** Places that could not be read. They may have more. */
   unknown: z.array(z.object({ place: z.string(), reason: z.string() })),
+  /** What the stores alone can restore. Engines of earlier releases leave both out. */
+  ...restorableSchema.partial().shape,
 });
 export type ScheduledBackups = z.infer<typeof scheduledBackupsSchema>;
 

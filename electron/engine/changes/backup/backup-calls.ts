@@ -6,7 +6,7 @@ import { readBackup } from './backup-file.ts';
 import { type BackupParts, beginBackup, listTakenBackups } from './backups.ts';
 import { browseFolder } from './browse-folder.ts';
 import type { Fetched } from './fetched.ts';
-import { gathered, listAt, listEach, placesOf, type ScheduledParts } from './scheduled.ts';
+import { gathered, listAt, listEach, placesOf, type ScheduledParts, withPieces } from './scheduled.ts';
 import { testBackup } from './test-backup.ts';
 
 const os = implement(backupCalls);
@@ -35,7 +35,7 @@ export function backupHandlers(parts: BackupCallParts) {
     configure: os.configure.handler(({ input }) => configure(input)),
     test: os.test.handler(({ input }) => testBackup(parts, input.clusterId)),
     scheduled: os.scheduled.handler(async ({ input: { clusterId } }) =>
-      gathered(await listEach(await placesOf(parts, parts.store.cluster(clusterId)), clusterId)),
+      gathered(await withPieces(await listEach(await placesOf(parts, parts.store.cluster(clusterId)), clusterId))),
     ),
     stored: os.stored.handler(({ input }) => listAt(parts, input.location, input.login)),
     open: os.open.handler(async ({ input }) => ({ path: await fetched.open(input) })),

@@ -8,6 +8,8 @@ import {
 import { BACKUP_FOLDER, type BackupNote, s3StoreSchema } from '../../../../cluster-node/contract/backups.ts';
 import type { DutiesFile } from '../../../../cluster-node/contract/duties.ts';
 import { dataDirOn, hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import { restorableOf } from '../../../../cluster-node/contract/periods.ts';
+import { type NamedPiece, pieceFolderOf } from '../../../../cluster-node/contract/pieces.ts';
 import { isLocalPath } from '../../../contract/local-paths.ts';
 import {
   type S3Login,
@@ -78,6 +80,8 @@ export interface Listing {
   readonly reason: string | null;
   readonly lack?: StoreLack | undefined;
   readonly unread?: readonly UnreadNote[];
+  /** Only after `withPieces`. */
+  readonly pieces?: readonly NamedPiece[];
 }
 
 export function listEach(places: readonly BackupPlace[], clusterId: string | null): Promise<Listing[]> {
@@ -94,6 +98,31 @@ export function listEach(places: readonly BackupPlace[], clusterId: string | nul
       ),
     ),
   );
+}
+
+/** Adds the pieces that may continue the stores' backups. Those that cannot be listed count as unread. */
+export function withPieces(listings: readonly Listing[]): Promise<Listing[]> {
+  // Hosts that see the same backups share the folder, and weeks of pieces are megabytes of names.
+  const namesIn = ({ notes }: Listing) =>
+    notes
+      .map(({ name }) => name)
+      .sort()
+      .join();
+  const stores = listings.filter(({ place }) => place.kind !== 'host');
+  const distinct = new Set([...Map.groupBy(stores, namesIn).values()].map(([first]) => first));
+  return Promise.all(listings.map(async (one) => (distinct.has(one) ? { ...one, ...(await piecesOf(one)) } : one)));
+}
+
+async function piecesOf({ place, notes, unread = [] }: Listing): Promise<Pick<Listing, 'pieces' | 'unread'>> {
+  const pieces: NamedPiece[][] = [];
+  const failed: UnreadNote[] = [];
+  for (const clusterId of new Set(notes.filter(({ slot }) => slot !== undefined).map((note) => note.clusterId)))
+    try {
+      pieces.push(await place.listPieces(clusterId));
+    } catch (error) {
+      failed.push({ unread: pieceFolderOf(clusterId), reason: reasonOf(error) });
+    }
+  return { pieces: pieces.flat(), unread: [...unread, ...failed] };
 }
 
 export function reasonOf(error: unknown): string {
@@ -117,6 +146,10 @@ export function gathered(listings: readonly Listing[]): ScheduledBackups {
         ? unread.map((one) => ({ place: `${place.location}/${one.unread}`, reason: one.reason }))
         : [{ place: place.location, reason }],
     ),
+    ...restorableOf(
+      listings.flatMap(({ place, notes }) => (place.kind === 'host' ? [] : notes)),
+      listings.flatMap(({ pieces = [] }) => pieces),
+    ),
   };
 }
 
@@ -124,7 +157,7 @@ export function gathered(listings: readonly Listing[]): ScheduledBackups {
 export async function listAt(parts: ScheduledParts, location: string, login?: S3Login): Promise<ScheduledBackups> {
   const listings = await listEach([placeAt(parts, location, login)], null);
   const failed = listings.find(({ reason }) => reason !== null);
-  if (failed === undefined) return gathered(listings);
+  if (failed === undefined) return gathered(await withPieces(listings));
   throw new FailureError({
     kind: 'folderNotRead',
     message: `The backups in ${failed.place.location} cannot be listed: ${failed.reason}.`,
