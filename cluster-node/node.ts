@@ -352,7 +352,7 @@ export class SynodNode {
   }
 
   #startRecording(): RecorderSampler {
-    return startRecording(this.#parts, this.#boot, () => ({
+    return startRecording(this.#parts, { boot: this.#boot, port: this.#port }, () => ({
       core: this.#loop.status(),
       ...this.#port.takeFigures(),
       dataBytes: this.#parts.storage.dataBytes,

@@ -1,13 +1,26 @@
 /** Gives the flight recorder a running node's events and samples. */
+import { stampOf } from './api/inspection/stamps.ts';
+import type { NodePort } from './api/port.ts';
 import type { NodeParts } from './node-parts.ts';
+import { DeletionWatch } from './recorder/deletion-watch.ts';
 import { RecorderSampler, type SamplerParts } from './recorder/sampler.ts';
 
-export function startRecording(parts: NodeParts, boot: number, look: SamplerParts['look']): RecorderSampler {
+interface Running {
+  readonly boot: number;
+  readonly port: Pick<NodePort, 'machine'>;
+}
+
+export function startRecording(parts: NodeParts, { boot, port }: Running, look: SamplerParts['look']): RecorderSampler {
   const { recorder, eventLog, meters, loaded } = parts;
   eventLog.follow((event) => {
     // The recorder stamps each line itself.
     const { atUnixMs: _, ...told } = event;
     recorder.event({ ...told, boot });
   });
-  return new RecorderSampler({ ...parts, tally: meters.tally, look, self: loaded.self.memberSlot });
+  const deletions = new DeletionWatch((revision) => stampOf(port, revision));
+  const events: SamplerParts['events'] = (nowMs) => {
+    const found = deletions.look(port.machine, nowMs);
+    return found ? [{ kind: 'massDeletion', text: `saw ${found.deletion.keys} keys deleted`, ...found }] : [];
+  };
+  return new RecorderSampler({ ...parts, tally: meters.tally, look, events, self: loaded.self.memberSlot });
 }

@@ -10,6 +10,7 @@ import { trafficSchema } from './traffic.ts';
 import { exitReasonSchema } from './exit-codes.ts';
 import { formatBytes, formatPercent } from './wording.ts';
 import { hostFindingSchema } from './host-report.ts';
+import { stampSchema } from './stamp.ts';
 import { systemErrorSchema } from './system-error.ts';
 
 /** How the values of several seconds become one. */
@@ -237,6 +238,18 @@ export function neighbourInWords({ resource, kind, name, unit, amount }: Neighbo
   return `the ${kind} "${name}"${unit ? ` of ${unit}` : ''} ${did[resource]}`;
 }
 
+/** Many keys that one author has deleted. `prefix` is their common folder, or empty. `stamp` is that of the first revision. */
+const massDeletionSchema = z.object({
+  keys: z.number(),
+  /** There were too many changes to count, so `keys` is how far the number of all keys fell. */
+  isAtLeast: z.boolean(),
+  prefix: z.string(),
+  fromRevision: z.number(),
+  toRevision: z.number(),
+  stamp: stampSchema.nullable(),
+});
+export type MassDeletion = z.infer<typeof massDeletionSchema>;
+
 /** Events that only the recorder has. It also keeps every `NodeEvent`. */
 export type RecorderEventKind =
   | 'runBegan'
@@ -251,6 +264,7 @@ export type RecorderEventKind =
   | 'linkFlawed'
   | 'alarmStands'
   | 'busyNeighbour'
+  | 'massDeletion'
   | 'hostFinding'
   | 'hostMended'
   | 'recordLost';
@@ -273,6 +287,8 @@ export const recordedEventFields = z.object({
   flaw: linkFlawSchema.optional().catch(undefined),
   /** Only `busyNeighbour` has this. */
   neighbour: neighbourSchema.optional().catch(undefined),
+  /** Only `massDeletion` has this. */
+  deletion: massDeletionSchema.optional().catch(undefined),
   /** Only `hostFinding` and `hostMended` have this. */
   finding: hostFindingSchema.optional().catch(undefined),
   /** Fields of a `NodeEvent`, as the admin socket gives them. */

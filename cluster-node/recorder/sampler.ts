@@ -22,6 +22,8 @@ export interface SamplerParts {
   readonly alarms: { list(): readonly Alarm[] };
   /** This node's member slot. */
   readonly self: number;
+  /** Called once for each sample. */
+  readonly events?: (nowMs: number) => readonly NewEvent[];
   readonly look: () => {
     readonly core: Pick<
       CoreStatus,
@@ -64,6 +66,7 @@ export class RecorderSampler {
     if (measured.spanMs === 0) return;
     this.#parts.recorder.sample(measured);
     this.#circumstances.onSample(measured, this.#parts.alarms.list(), nowMs);
+    for (const event of this.#parts.events?.(nowMs) ?? []) this.#tell(event);
     for (const event of overLimits(measured, this.#parts.tally.failure)) {
       if (nowMs - (this.#toldAtMs.get(event.kind) ?? -REPEAT_MS) < REPEAT_MS) continue;
       this.#toldAtMs.set(event.kind, nowMs);

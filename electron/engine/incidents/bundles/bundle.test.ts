@@ -5,6 +5,9 @@ import { BUNDLE_FORMAT, type Bundle, MAX_PACKED_BYTES, readBundle } from '../../
 import { facts, node } from '../causes/pure/records-under-test.ts';
 import { addressReplacer, machinesIn } from './pure/addresses.ts';
 import { withoutClientNames } from './pure/client-names.ts';
+import { withoutKeyNames } from './pure/key-names.ts';
+import { explain } from '../causes/pure/explain.ts';
+import type { Author } from '../../../../cluster-node/contract/stamp.ts';
 import { scrubbed } from './pure/scrub.ts';
 
 const period = { fromUnixMs: 1000, toUnixMs: 2000 };
@@ -79,6 +82,24 @@ describe('what leaves the computer', () => {
     ];
     expect(clean({ actions }).actions).toEqual([{ kind: 'keyPut', title: 'Write a key', outcome: null, why: null }]);
     expect(clean({ actions, keyNames: true }).actions).toMatchObject([{ title: 'Write a b', outcome: null }]);
+  });
+
+  it.for(['keyDelete', 'keyRestore', 'keysImportFile', 'keysUndo', 'leaseRevoke'])('has no key of a %s', (kind) => {
+    const actions = [{ kind, title: 'config/db', outcome: 'config/db', why: 'config/db' } as AuditEntry];
+    expect(JSON.stringify(clean({ actions }).actions)).not.toContain('config/db');
+  });
+
+  it.for<Author>([
+    { kind: 'client', address: '10.0.0.7', certificate: 'web1', user: 'ann' },
+    { kind: 'console', address: '10.0.0.7', operator: 'ann@web1', why: null },
+  ])('names neither the $kind that deleted many keys, nor their folder', (author) => {
+    const stamp = { atUnixMs: facts.fromUnixMs, author };
+    const deletion = { keys: 500, isAtLeast: false, prefix: 'config/', fromRevision: 7, toRevision: 7, stamp };
+    const nodes = [{ ...node(1), events: [{ atUnixMs: stamp.atUnixMs, kind: 'massDeletion', text: '', deletion }] }];
+    const hidden = withoutClientNames(withoutKeyNames({ ...facts, nodes }));
+    const text = addressReplacer([])(JSON.stringify([hidden.nodes[0]?.events, explain(hidden).report?.timeline]));
+    expect(text).toMatch(/500 keys below prefix-1\/ were deleted in revision 7 by client-1 .*address-1/);
+    expect(text).not.toMatch(/config|web1|\bann|10\.0/);
   });
 
   it('has no name of a host that has left the fleet', () => {

@@ -1,8 +1,10 @@
 /**
- * Replaces the names in clients' certificates, which are often those of machines, by "client-1", "client-2" and so on.
- * Explanations made afterwards cannot name them.
+ * Replaces the names of clients and of changes' authors, which are often those of machines, by "client-1", "client-2" and
+ * so on. Explanations made afterwards cannot name them.
  */
 import { type Client, isConsole } from '../../../../../cluster-node/contract/client-calls.ts';
+import type { RecordedEvent } from '../../../../../cluster-node/contract/recording.ts';
+import type { Author } from '../../../../../cluster-node/contract/stamp.ts';
 import type { Traffic } from '../../../../../cluster-node/contract/traffic.ts';
 import type { Facts } from '../../../../contract/causes.ts';
 
@@ -24,5 +26,22 @@ export function withoutClientNames(facts: Facts): Facts {
     slowest: traffic.slowest.map(ofRequest),
     largest: traffic.largest.map(ofRequest),
   });
-  return { ...facts, nodes: facts.nodes.map((node) => ({ ...node, traffic: node.traffic?.map(clean) })) };
+  const ofAuthor = (author: Author): Author => {
+    if (author.kind === 'console') return { ...author, operator: nameFor(author.operator) };
+    return author.kind === 'client' ? disguised(author) : author;
+  };
+  const ofEvent = (event: RecordedEvent): RecordedEvent => {
+    const { deletion } = event;
+    if (!deletion?.stamp) return event;
+    return {
+      ...event,
+      deletion: { ...deletion, stamp: { ...deletion.stamp, author: ofAuthor(deletion.stamp.author) } },
+    };
+  };
+  const nodes = facts.nodes.map((node) => ({
+    ...node,
+    traffic: node.traffic?.map(clean),
+    events: node.events.map(ofEvent),
+  }));
+  return { ...facts, nodes };
 }

@@ -1,4 +1,5 @@
 /** Replaces the prefixes of keys by "prefix-1/", "prefix-2/" and so on. Explanations made afterwards cannot name them. */
+import type { RecordedEvent } from '../../../../../cluster-node/contract/recording.ts';
 import type { Traffic } from '../../../../../cluster-node/contract/traffic.ts';
 import type { Facts } from '../../../../contract/causes.ts';
 
@@ -16,5 +17,12 @@ export function withoutKeyNames(facts: Facts): Facts {
     slowest: traffic.slowest.map(disguised),
     largest: traffic.largest.map(disguised),
   });
-  return { ...facts, nodes: facts.nodes.map((node) => ({ ...node, traffic: node.traffic?.map(clean) })) };
+  const ofEvent = (event: RecordedEvent) =>
+    event.deletion ? { ...event, deletion: disguised(event.deletion) } : event;
+  const nodes = facts.nodes.map((node) => ({
+    ...node,
+    events: node.events.map(ofEvent),
+    traffic: node.traffic?.map(clean),
+  }));
+  return { ...facts, nodes };
 }

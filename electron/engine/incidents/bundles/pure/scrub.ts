@@ -42,15 +42,25 @@ function isHarmless({ sourceId, identifier, line }: JournalEntry): boolean {
   return sourceId.startsWith('n-') || (HARMLESS_PROGRAMS.test(identifier ?? '') && !QUOTES_A_COMMAND.test(line));
 }
 
+/** The entries that may name keys. */
+const TITLES_WITHOUT_KEYS = new Map([
+  ['keyPut', 'Write a key'],
+  ['keyDelete', 'Delete a key'],
+  ['keyRestore', 'Restore a key'],
+  ['keysImportFile', 'Import keys'],
+  ['keysUndo', 'Undo changes of keys'],
+  ['leaseRevoke', 'Revoke a lease'],
+]);
+
 /**
  * The outcome of a write holds the value's digest, from which a short value can be guessed. A failure's advice may name
  * keys and this computer's files.
  */
 function withoutData(whole: AuditEntry, keyNames: boolean): AuditEntry {
   const entry = { ...whole, nextStep: undefined, remedies: undefined };
-  if (entry.kind !== 'keyPut' && entry.kind !== 'keyDelete') return entry;
-  if (keyNames) return { ...entry, outcome: null };
-  return { ...entry, title: entry.kind === 'keyPut' ? 'Write a key' : 'Delete a key', outcome: null, why: null };
+  const title = TITLES_WITHOUT_KEYS.get(entry.kind);
+  if (title === undefined) return entry;
+  return keyNames ? { ...entry, outcome: null } : { ...entry, title, outcome: null, why: null };
 }
 
 /** These fields hold fixed words or ids. They must not be replaced even if a host has the same name. */

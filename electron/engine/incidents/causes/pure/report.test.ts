@@ -175,3 +175,32 @@ it("keeps a user's words as text in a ticket", () => {
   const text = markdownOf(explain(facts), { cluster: 'orders', timeZone: 'UTC' }).join('\n');
   expect(text).toContain(String.raw`!\[x\](http\://a) \# \<b\>`);
 });
+
+function deleteKeys(keys: number, revision: number): void {
+  const author = { kind: 'client', address: '10.0.0.7', certificate: 'api', user: null } as const;
+  const revisions = { fromRevision: revision, toRevision: revision };
+  const deletion = { keys, isAtLeast: false, prefix: 'config/', ...revisions, stamp: { atUnixMs: at(22), author } };
+  for (const slot of slots)
+    node(slot).events.push({ atUnixMs: at(25 + slot), kind: 'massDeletion', text: '', deletion });
+}
+
+it('names a mass deletion once, at its own time, although the nodes were healthy', () => {
+  deleteKeys(3000, 812);
+  const text = '3,000 keys below config/ were deleted in revision 812 by api at 10.0.0.7.';
+  expect(reportIn(explain(facts))).toMatchObject({
+    title: '3,000 keys were deleted',
+    timeline: [{ atUnixMs: at(22), text }],
+  });
+  facts.fromUnixMs = at(23);
+  expect(reportIn(explain(facts)).timeline).toEqual([]);
+});
+
+it('keeps the title of an outage, and adds its three largest deletions to the timeline', () => {
+  inject({ kind: 'partition' });
+  cutOff();
+  for (const keys of [100, 200, 300, 400]) deleteKeys(keys, keys);
+  const { title, timeline } = reportIn(explain(facts));
+  expect(title).toContain('partition');
+  expect(timeline.flatMap(({ text }) => /^\d+(?= keys)/.exec(text) ?? [])).toEqual(['400', '300', '200']);
+  expect(timeline.length).toBeLessThanOrEqual(10);
+});

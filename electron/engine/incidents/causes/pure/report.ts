@@ -7,6 +7,7 @@ import type { Period } from '../../../../contract/period.ts';
 import { capitalized } from '../../../../contract/post-mortem.ts';
 import { type Named, nodeSeries } from './cause.ts';
 import { trafficIn } from './culprits.ts';
+import { deletedKeys, deletionInWords, deletionsIn } from './deletions.ts';
 import { commitMs, type Effect, usualCommitMs } from './effect.ts';
 import type { IndexedFacts, Sample } from './facts.ts';
 import { contains, during, endingAt, episodesOf, lengthOf, widened } from './periods.ts';
@@ -34,12 +35,18 @@ export function reportOf(facts: IndexedFacts, findings: Findings): Report {
   const [period = null] = effect ? [effect] : episodesOf(same, Number.POSITIVE_INFINITY);
   const causes = briefsOf(same, isOpen);
   const isUnrecorded = facts.samples.length === 0;
+  const deletions = deletionsIn(facts);
+  const otherwise = isOpen ? 'What happened is not fully known' : 'Nothing unusual was recorded';
+  const course = period === null ? [] : timelineOf(facts, { ...findings, period }, deletions.length);
+  const deleted = deletions.map(
+    (one) => ({ kind: 'event', atUnixMs: one.atUnixMs, text: deletionInWords(one) }) as const,
+  );
   return {
-    title: titleOf(effect, causes) ?? (isOpen ? 'What happened is not fully known' : 'Nothing unusual was recorded'),
+    title: titleOf(effect, causes) ?? (deletions[0] ? `${deletedKeys(deletions[0])} were deleted` : otherwise),
     effect: effect?.text ?? (isOpen || isUnrecorded ? 'Not known' : 'None recorded'),
     cause: capitalized(causes[0] ?? (isOpen ? 'not known' : 'none found')),
     figures: period === null || isUnrecorded ? [] : figuresOf(facts, period),
-    timeline: period === null ? [] : timelineOf(facts, { ...findings, period }),
+    timeline: [...course, ...deleted].sort((a, b) => a.atUnixMs - b.atUnixMs),
     series: proofOf(facts, findings),
   };
 }

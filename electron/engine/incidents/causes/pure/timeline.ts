@@ -34,7 +34,9 @@ export interface Course {
   readonly period: Period;
 }
 
-export function timelineOf(facts: IndexedFacts, { effect, reasons: all, consequences, period }: Course): Line[] {
+/** `otherLines`: how many the caller adds. */
+export function timelineOf(facts: IndexedFacts, course: Course, otherLines: number): Line[] {
+  const { effect, reasons: all, consequences, period } = course;
   const reasons = all.slice(0, MOST_REASONS);
   const [main = period] = reasons;
   const [whole = period] = episodesOf([period, main], Number.POSITIVE_INFINITY);
@@ -63,7 +65,7 @@ export function timelineOf(facts: IndexedFacts, { effect, reasons: all, conseque
     ...outcomeOf(facts, effect, whole).map(afterElection),
     ...elections,
     ...ends.slice(1),
-  ].slice(0, MOST_LINES);
+  ].slice(0, MOST_LINES - otherLines);
   const lesser = [...beforeIt(facts, whole), ...signsIn(facts, whole).map(afterCause)];
   return [...needed, ...lesser.slice(0, Math.max(0, FILLED_LINES - needed.length))].sort(
     (a, b) => a.atUnixMs - b.atUnixMs,
