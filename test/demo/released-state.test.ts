@@ -181,11 +181,23 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
         await call(`backup verify ${scheduled} --identity age.key`);
         await call('cluster undo-restore shop --yes');
         await call('kv get config/set-aside');
+        if (release === PREVIOUS_RELEASE) await beginRecording(call);
         await call('lab down --yes');
       });
     },
   );
 });
+
+async function beginRecording(call: Call): Promise<void> {
+  await call('cluster configure shop --record-changes on');
+  expect(await call('cluster apply shop --yes')).toMatchObject({ operation: { state: 'succeeded' } });
+  await call('kv del config/set-aside --yes --why upgraded');
+  expect(await call('kv versions config/set-aside')).toMatchObject({
+    versions: [{ stamp: { author: { kind: 'console', why: 'upgraded' } } }, { stamp: null }],
+  });
+  // The earlier release's file does not name the setting, and leaves it on.
+  await call('cluster plan --file written.yaml');
+}
 
 /** Returns the result of a command, which must succeed. */
 type Call = (line: string) => Promise<object>;

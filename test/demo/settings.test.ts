@@ -57,10 +57,11 @@ test('settings are created, checked, changed and removed', { timeout: 240_000 },
     maxRequestBytes: 4 << 20,
     maxConnections: 5000,
     backupEveryMs: 21_600_000,
+    recordChanges: true,
     leaderSite: 'a',
   };
   expect(onHost('nodes/*/config.json')).toMatchObject({ ...settings, isInLeaderSite: true });
-  expect(onHost('clusters/*.json')).toMatchObject({ formatVersion: 2, members: [{ host: { labels: { site: 'a' } } }] });
+  expect(onHost('clusters/*.json')).toMatchObject({ formatVersion: 3, members: [{ host: { labels: { site: 'a' } } }] });
   expect(onHost('clusters/*.json').cluster.settings).toEqual(settings);
   await until('the quota', async () => (await metrics()).includes('etcd_server_quota_backend_bytes 16777216'));
   await run('cluster plan orders --quota 16MiB');

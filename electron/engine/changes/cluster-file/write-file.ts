@@ -6,6 +6,7 @@ import {
   type clusterFileSchema,
   type HostEntry,
   networkEntries,
+  entryOfSetting,
   settingEntriesOf,
 } from '../../../contract/cluster-file-format.ts';
 import { networkFields } from '../../../contract/host-network.ts';
@@ -32,10 +33,10 @@ export async function writeFile(parts: FileReader, clusterId: string): Promise<s
     ...(await hostEntry(parts, withNodeAddress(parts, parts.hosts.get(member.hostId)))),
     ...those(nodeEntries(member), false),
   }));
-  const settings = [...settingEntriesOf(cluster)].map(([name, text]) => [
-    name,
-    /^\d+$/.test(text) ? Number(text) : text,
-  ]);
+  const entries = settingEntriesOf(cluster);
+  // A cluster that does not record may go back to 0.3.0, which would refuse this entry.
+  if (!cluster.settings?.recordChanges) entries.delete(entryOfSetting('recordChanges'));
+  const settings = [...entries].map(([name, text]) => [name, /^\d+$/.test(text) ? Number(text) : text]);
   const { ca, clientCas } = await parts.calls.cas.ofCluster({ clusterId });
   const file: z.input<typeof clusterFileSchema> = {
     name: cluster.name,
