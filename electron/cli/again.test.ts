@@ -19,6 +19,7 @@ it('quotes words for the shell', () => {
 
 it('leaves an option out', () => {
   expect(again({ '--seen': null }, ['kv', 'put', 'a', '--seen=3'])).toBe('synod kv put a');
+  expect(again({ '--seen': null, '--yes': false }, ['kv', 'put', '--seen', '3', '--yes', 'a'])).toBe('synod kv put a');
 });
 
 it.each([

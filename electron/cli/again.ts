@@ -2,9 +2,10 @@
 import { shellQuote } from '../engine/hosts/ssh/basics/shell-command.ts';
 
 /**
- * Options that replace the typed ones. A text is the value, true means a flag without value, null removes the option.
+ * Options that replace the typed ones. A text is the value, and null removes the option with its value. true adds a flag
+ * without a value, and false removes it.
  */
-export type OtherOptions = Readonly<Record<`--${string}`, string | true | null>>;
+export type OtherOptions = Readonly<Record<`--${string}`, string | boolean | null>>;
 
 /** How `synod` was called. In a checkout without `npm link`, it is only available as an npm script. */
 const script = process.env['npm_lifecycle_event'];
@@ -13,7 +14,7 @@ const program = script === 'synod' || isOwnStart ? 'npm run synod --' : 'synod';
 
 export function again(others: OtherOptions, typed: readonly string[] = process.argv.slice(2)): string {
   const added = Object.entries(others).flatMap(([name, value]) => {
-    if (value === null) return [];
+    if (value === null || value === false) return [];
     return value === true ? [name] : [name, value];
   });
   // Words after "--" are never options.
@@ -21,7 +22,8 @@ export function again(others: OtherOptions, typed: readonly string[] = process.a
   const options = typed.slice(0, end);
   const state = stateIn(options);
   const kept = options.filter((word, at) => {
-    const isValue = typeof others[(options[at - 1] ?? '') as keyof OtherOptions] === 'string';
+    const before = others[(options[at - 1] ?? '') as keyof OtherOptions];
+    const isValue = typeof before === 'string' || before === null;
     const isState = at >= state.at && at < state.at + state.words.length;
     return !isState && !isValue && !Object.hasOwn(others, word.split('=')[0] ?? '');
   });
