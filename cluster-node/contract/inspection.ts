@@ -5,6 +5,8 @@
  */
 import * as z from 'zod';
 import { clientSchema } from './client-calls.ts';
+import { bucketSchema, changeFilterSchema, listedChangeSchema, undoTalliesSchema } from './key-changes.ts';
+import { spansSchema } from './revision-spans.ts';
 import { stampSchema } from './stamp.ts';
 
 export const leaseIdSchema = z.string().regex(/^[0-9a-f]{16}$/, 'give the 16 hex digits of a lease');
@@ -25,6 +27,10 @@ const reading = z.object({ serializable: z.boolean() });
 const scanning = reading.extend({ prefix: z.string(), from: z.string().nullable(), revision: count.nullable() });
 /** `next` null: the end of the prefix was reached. */
 const scanned = z.object({ revision: count, next: z.string().nullable(), looked: count });
+/** `upTo` null: the newest revision. Otherwise `next` of the answer before. */
+const walking = reading.extend({ ...changeFilterSchema.shape, upTo: count.nullable() });
+/** `next` null: no older change matches. `hasUnrecorded`: revisions without a stamp were left out, and might match. */
+const walked = z.object({ revision: count, next: count.nullable(), hasUnrecorded: z.boolean() });
 const searchText = z.string().max(SHOWN_BYTES);
 const window = reading.extend({ text: searchText, offset: count, limit: count.max(200) });
 
@@ -135,6 +141,57 @@ export const inspections = {
       /** Revisions without stamps were made between these two times. null: up to now. */
       z.object({ kind: z.literal('notRecorded'), sinceUnixMs: z.number(), untilUnixMs: z.number().nullable() }),
     ]),
+  },
+  /** Goes back through a bounded number of changes, and returns a line for each revision that matches. */
+  Changes: {
+    request: walking.extend({ limit: count.min(1).max(1000) }),
+    answer: walked.extend({
+      changes: z.array(listedChangeSchema),
+      /** The first change that the history has, or will have. `atUnixMs` null: not recorded. */
+      oldest: z.object({ revision: count, atUnixMs: z.number().nullable(), isCompacted: z.boolean() }),
+      /** The first time that the history has. null: it has none. */
+      recordedFromUnixMs: z.number().nullable(),
+    }),
+  },
+  /** Like `Changes`, but adds them up by time. `largest`: the revision that deleted the most keys. */
+  Activity: {
+    request: walking.extend({ bucketMs: count.min(1) }),
+    answer: walked.extend({
+      buckets: z.array(bucketSchema),
+      largest: z.object({ revision: count, deletes: count }).nullable(),
+    }),
+  },
+  /** Goes through a bounded number of keys, and says what undoing the revisions in `spans` does to them. */
+  Undo: {
+    request: scanning.omit({ revision: true }).extend({
+      spans: spansSchema.refine((spans) => spans.length > 0),
+      /** The revision of the preview. */
+      seen: count,
+      /** The largest request that the cluster accepts. */
+      requestBytes: count,
+      /** null: a preview. `wroteAt`: the revision that the undo has made last. */
+      writing: z.object({ pageBytes: count.max(MOST_PAGE_BYTES), wroteAt: count.nullable() }).nullable(),
+    }),
+    /** If there are `writes`, `next` is the first of them, so that the next answer reads them back. */
+    answer: scanned.pick({ next: true }).extend({
+      /** The keys before `next`. While writing, a key that was put back since the preview keeps the fate that it had there. */
+      tallies: undoTalliesSchema,
+      /** What these keys start with. null: there are none. */
+      common: z.string().nullable(),
+      /** The size of what is still to be written. */
+      bytes: count,
+      /** One transaction. `modRevision` 0: the key is missing. `value` is in base64; null: delete the key. */
+      writes: z.array(
+        z.object({
+          key: z.string(),
+          modRevision: count,
+          value: z.string().nullable(),
+          lease: leaseIdSchema.nullable(),
+        }),
+      ),
+      /** The revisions since the preview that have put back `keys` of the tallied keys, and have changed `of` keys in all. */
+      undoneAt: z.array(z.object({ revision: count, keys: count, of: count })),
+    }),
   },
   /** In the order in which they were granted. `text` is in the id or in a key. `lease`: only this one. */
   Leases: {

@@ -71,12 +71,12 @@ export class RevisionIndex {
     return count;
   }
 
-  /** Calls `look` with each change in these revisions, in order, until it returns false. */
-  forEach(from: number, upTo: number, look: (ref: VersionRef, revision: number) => boolean): void {
+  /** Calls `look` with each change in these revisions, in order, until it returns false. It leaves out `skip` changes of `from`. */
+  forEach(from: number, upTo: number, look: (ref: VersionRef, revision: number) => boolean, skip = 0): void {
     for (let number = pageOf(from); number <= pageOf(upTo); number++) {
       const page = this.#pages.get(number);
       if (page === undefined) continue;
-      for (let at = this.#placeOf(page, from); at < page.length; at++) {
+      for (let at = this.#placeOf(page, from) + (number === pageOf(from) ? skip : 0); at < page.length; at++) {
         const ref = page.refs[at] as VersionRef;
         const revision = this.#versions.revision(ref);
         if (revision > upTo || !look(ref, revision)) return;

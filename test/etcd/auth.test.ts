@@ -1,14 +1,17 @@
 /** Permissions on every way in, and the life of tokens. differential.test.ts compares the rest with etcd. */
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
+import { connect as connectHttp2 } from 'node:http2';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text as textOf } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type ClientServer, createClientServer } from '../../cluster-node/api/client-server.ts';
 import { gatewayCalls } from '../../cluster-node/api/plain/gateway-calls.ts';
 import { Tokens } from '../../cluster-node/api/tokens.ts';
 import { CONSOLE_USER } from '../../cluster-node/contract/console-user.ts';
 import { HashResponse } from '../../cluster-node/contract/etcd/rpc.ts';
+import { type Inspection, inspectionPath, inspections } from '../../cluster-node/contract/inspection.ts';
 import { adminContentOf, etcdAuthOf } from '../../cluster-node/machine/admin/etcd-auth.ts';
 import { encodeCommand } from '../../cluster-node/machine/command.ts';
 import { KeyValueMachine } from '../../cluster-node/machine/machine.ts';
@@ -67,6 +70,30 @@ test("the node's unix socket is for its owner alone, who needs no user", async (
   expect(statSync(path).mode & 0o777).toBe(0o600);
   expect(JSON.stringify(await client.call('kv/put', foreign))).toContain('user name is empty');
   await local.put('b/1', 'by root');
+});
+
+test('only root learns who changed keys, or anything else that consoles ask', async () => {
+  port.recordChanges = true;
+  await client.must('kv/put', foreign);
+  await enableAuth(client);
+  const session = connectHttp2(endpoint);
+  onTestFinished(() => session.destroy());
+  const filter = { prefix: '', fromUnixMs: null, toUnixMs: null, by: '', onlyDeletions: false };
+  const request = Buffer.from(JSON.stringify({ ...filter, serializable: true, upTo: null, limit: 5 }));
+  const ask = async (name: Inspection, user: string | null) => {
+    const headers = { ':method': 'POST', ':path': inspectionPath(name), 'content-type': 'application/grpc' };
+    const call = session.request({ ...headers, ...(user !== null && (await login(user))) });
+    const said: unknown[] = [];
+    for (const event of ['response', 'trailers'])
+      call.on(event, (fields: Record<string, string>) => said.push(decodeURIComponent(fields['grpc-message'] ?? '')));
+    call.end(Buffer.concat([Buffer.of(0, 0, 0, 0, request.length), request]));
+    return (await textOf(call)) + said.join('');
+  };
+  expect(await ask('Changes', 'root')).toContain('b/1');
+  for (const name of Object.keys(inspections) as Inspection[]) {
+    expect(await ask(name, 'alice')).toBe(denied.message);
+    expect(await ask(name, null)).toBe('etcdserver: user name is empty');
+  }
 });
 
 describe.each(['grpc', 'json'] as const)('by %s', (way) => {

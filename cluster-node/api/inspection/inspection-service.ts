@@ -9,9 +9,11 @@ import type { UnaryMethod } from '../grpc-server.ts';
 import { leaseClients } from '../lease-clients.ts';
 import type { NodePort } from '../port.ts';
 import { settled } from '../settled.ts';
+import { activityOf, listChanges } from './changes.ts';
 import { listFolder } from './folders.ts';
 import { findKeys, sizesOf, versionsOf } from './keys.ts';
 import { listLeases, listLocks } from './leases.ts';
+import { planUndo } from './undo.ts';
 
 export function inspectionMethods(port: NodePort): [string, UnaryMethod][] {
   function method<Name extends Inspection, Request extends { serializable: boolean }>(
@@ -38,6 +40,9 @@ export function inspectionMethods(port: NodePort): [string, UnaryMethod][] {
     method('Sizes', inspections.Sizes.request, sizesOf),
     method('Versions', inspections.Versions.request, versionsOf),
     method('RevisionAt', inspections.RevisionAt.request, ({ machine }, { unixMs }) => machine.revisionAt(unixMs)),
+    method('Changes', inspections.Changes.request, listChanges),
+    method('Activity', inspections.Activity.request, activityOf),
+    method('Undo', inspections.Undo.request, planUndo),
     method('Leases', inspections.Leases.request, listLeases),
     method('Locks', inspections.Locks.request, listLocks),
     method('LeaseClients', inspections.LeaseClients.request, leaseClients),

@@ -37,7 +37,7 @@ export function keysAt({ machine: { keys } }: Port, revision: number | null) {
 }
 
 /** Visits each key's version at the revision. Refs are not kept between steps, so the store may change there. */
-function* scan(port: Port, { prefix, from, revision }: Scanning, visit: Visit): Steps<Scanned> {
+export function* scan(port: Port, { prefix, from, revision }: Scanning, visit: Visit): Steps<Scanned> {
   let next: KeyText | null = from !== null && from > prefix ? from : prefix;
   let looked = 0;
   const answer = { isFull: false };
@@ -138,6 +138,6 @@ export function versionsOf(
   return { revision: keys.revision, versions: listed.slice(0, limit), hasMore: listed.length > limit };
 }
 
-function leaseOf(versions: Versions, ref: VersionRef): string | null {
+export function leaseOf(versions: Versions, ref: VersionRef): string | null {
   return versions.hasLease(ref) ? leaseText(versions.lease(ref)) : null;
 }

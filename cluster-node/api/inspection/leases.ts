@@ -79,6 +79,9 @@ export function* listLocks(port: Port, request: InspectionRequest<'Locks'>): Ste
   return { revision: port.machine.revision, total: names.length, locks };
 }
 
+/** How a key of this lease ends if it queues for a lock. Go's and Java's clients write the id in hex, etcd3 for Node.js in decimal. */
+export const lockEndsOf = (lease: bigint): string[] => [`/${lease.toString(16)}`, `/${lease}`];
+
 /** Keyed by name. A queue is not sorted yet. */
 function* queuesOf(port: Port, request: InspectionRequest<'Locks'>): Steps<Map<KeyText, Waiter[]>> {
   const matches = matcherOf(request.text);
@@ -87,8 +90,7 @@ function* queuesOf(port: Port, request: InspectionRequest<'Locks'>): Steps<Map<K
   const wanted = new Map<KeyText, Waiter[]>();
   let work = 0;
   for (const lease of port.machine.leases.all()) {
-    // Go's and Java's clients write the id in hex, and etcd3 for Node.js in decimal.
-    const ends = [`/${lease.id.toString(16)}`, `/${lease.id}`];
+    const ends = lockEndsOf(lease.id);
     for (const key of lease.keys) {
       const end = ends.find((one) => key.endsWith(one));
       const name = end === undefined ? null : key.slice(0, -end.length);

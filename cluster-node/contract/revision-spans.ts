@@ -1,0 +1,56 @@
+/**
+ * A set of revisions, as ascending spans that do not touch. People write it as "341" or "341-350+352": a comma would make two
+ * revisions of "1,234", which is how the console shows one.
+ */
+import * as z from 'zod';
+
+const revision = z.number().int().min(1);
+
+/** Both ends of a span are inclusive. */
+export const spansSchema = z
+  .array(z.tuple([revision, revision]))
+  .refine((spans) => spans.every(([first, last], at) => first <= last && first > (spans[at - 1]?.[1] ?? 0)));
+export type Spans = z.infer<typeof spansSchema>;
+
+/** Sorts them, and joins those that touch. */
+export function joinedSpans(spans: Readonly<Spans>): Spans {
+  const joined: Spans = [];
+  for (const [first, last] of spans.toSorted((a, b) => a[0] - b[0])) {
+    const before = joined.at(-1);
+    if (before !== undefined && first <= before[1] + 1) before[1] = Math.max(before[1], last);
+    else joined.push([first, last]);
+  }
+  return joined;
+}
+
+export function isInSpans(spans: Spans, wanted: number): boolean {
+  for (let [low, high] = [0, spans.length]; low < high; ) {
+    const middle = (low + high) >>> 1;
+    const [first, last] = spans[middle] as Spans[number];
+    if (wanted < first) high = middle;
+    else if (wanted > last) low = middle + 1;
+    else return true;
+  }
+  return false;
+}
+
+/** null: there are none, or several. */
+export function onlyRevision(spans: Spans): number | null {
+  const [first = null, last] = spans[0] ?? [];
+  return spans.length === 1 && first === last ? first : null;
+}
+
+export function spansText(spans: Spans): string {
+  return spans.map(([first, last]) => (first === last ? first : `${first}-${last}`)).join('+');
+}
+
+/** null: the text is no such list. */
+export function spansIn(text: string): Spans | null {
+  const spans: Spans = [];
+  for (const part of text.split('+')) {
+    const [, first, last = first] = /^([1-9]\d{0,14})(?:-([1-9]\d{0,14}))?$/.exec(part) ?? [];
+    if (first === undefined || Number(first) > Number(last)) return null;
+    spans.push([Number(first), Number(last)]);
+  }
+  return joinedSpans(spans);
+}
