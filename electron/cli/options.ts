@@ -88,7 +88,14 @@ export function periodOf({ from, to }: PeriodOptions, nowUnixMs = Date.now()): P
   return { fromUnixMs, toUnixMs };
 }
 
-/** The same for a period of the history. Says so if the history cannot hold all of it. */
+/** The moment that an option names. Throws UsageError. */
+export function timeOf(flag: string, text: string): number {
+  const unixMs = readTime(text, { nowUnixMs: Date.now() });
+  if (typeof unixMs === 'number') return unixMs;
+  throw new UsageError(`${flag} ${text}: ${unixMs.message}`);
+}
+
+/** Like `periodOf`, for the history of samples. Says so if the history cannot hold all of it. */
 export function keptPeriodOf(given: PeriodOptions): Period {
   const nowUnixMs = Date.now();
   const period = periodOf(given, nowUnixMs);

@@ -23,6 +23,7 @@ import { loginCommands } from './commands/host-login.ts';
 import { incidentCommands } from './commands/incident.ts';
 import { bundleCommands } from './commands/incident-bundle.ts';
 import { keyCommands } from './commands/kv.ts';
+import { keyChangeCommands } from './commands/kv-changes.ts';
 import { keyFileCommands } from './commands/kv-files.ts';
 import { keyHistoryCommands } from './commands/kv-history.ts';
 import { leaseCommands } from './commands/lease.ts';
@@ -69,6 +70,7 @@ const commands = [
   slotsCommand,
   keyCommands,
   keyHistoryCommands,
+  keyChangeCommands,
   keyFileCommands,
   leaseCommands,
   authCommands,

@@ -12,6 +12,7 @@ import { bundleCalls } from './bundle.ts';
 import { caCalls } from './cas.ts';
 import { causeCalls } from './causes.ts';
 import { clientCalls } from './clients.ts';
+import { changeListCalls } from './change-list.ts';
 import { clusterFileCalls } from './cluster-files.ts';
 import { clusterCalls } from './clusters.ts';
 import { drillCalls } from './drills.ts';
@@ -27,6 +28,7 @@ import { journalCalls, nodeCalls } from './journal.ts';
 import { keyFileCalls } from './key-file.ts';
 import { keyHistoryCalls } from './key-history.ts';
 import { keySearchCalls } from './key-search.ts';
+import { keyUndoCalls } from './key-undo.ts';
 import { kvCalls } from './kv.ts';
 import { labCalls } from './lab.ts';
 import { leaseCalls } from './leases.ts';
@@ -53,7 +55,7 @@ export const contract = {
   clusterFiles: clusterFileCalls,
   backups: backupCalls,
   restores: restoreCalls,
-  kv: { ...kvCalls, ...keySearchCalls, ...keyHistoryCalls, ...keyFileCalls },
+  kv: { ...kvCalls, ...keySearchCalls, ...keyHistoryCalls, ...keyFileCalls, ...changeListCalls, ...keyUndoCalls },
   leases: leaseCalls,
   access: accessCalls,
   cas: caCalls,

@@ -47,6 +47,11 @@ const LEAST_PAGE_BYTES = 64 * 1024;
 /** Long beside the round trips that each page costs, and short enough to show progress. */
 const PAGE_MS = 10_000;
 
+/** The size of the next page, on a line that took this long for so many bytes. */
+export function fittingPageBytes(bytes: number, tookMs: number): number {
+  return Math.max(LEAST_PAGE_BYTES, Math.min(Math.round((bytes * PAGE_MS) / tookMs), MOST_PAGE_BYTES));
+}
+
 /** The file's text in parts. All keys are of one revision. */
 export async function* exportParts(
   readPage: (request: ExportRequest) => Promise<ExportPage>,
@@ -57,8 +62,7 @@ export async function* exportParts(
   const read = async (place: Pick<ExportRequest, 'from' | 'revision'>) => {
     const askedAtMs = performance.now();
     const answer = await readPage({ ...request, ...place, pageBytes });
-    const fitting = Math.round((pageBytes * PAGE_MS) / (performance.now() - askedAtMs));
-    pageBytes = Math.max(LEAST_PAGE_BYTES, Math.min(fitting, MOST_PAGE_BYTES));
+    pageBytes = fittingPageBytes(pageBytes, performance.now() - askedAtMs);
     return answer;
   };
   let page = await read({ revision: request.revision, from: null });

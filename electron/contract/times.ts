@@ -44,6 +44,15 @@ export function formatTime(unixMs: number, timeZone?: string): string {
   return momentsOf(unixMs + aheadMs, timeZone).length > 1 ? `${text} ${offsetAt(unixMs, timeZone)}` : text;
 }
 
+/** "2026-01-31 14:02:11 +01:00", in this computer's zone. For a message, whose reader may be in another. */
+export function formatZonedTime(unixMs: number): string {
+  const offset = offsetAt(unixMs, undefined);
+  return `${formatTime(unixMs).slice(0, 19)} ${offset === '+00:00' ? 'UTC' : offset}`;
+}
+
+/** Whether the text, such as "15m", means another moment each time that it is read. */
+export const isRelativeTime = (text: string): boolean => typeof ageIn(text) === 'number';
+
 function parse(typed: string, { nowUnixMs }: TimeContext): number | WrittenTime | Unreadable {
   const text = typed.trim();
   const ageMs = ageIn(text);

@@ -37,6 +37,7 @@ const onlyInTheConsole: Readonly<Record<string, string>> = {
   'incidents.journal': 'the merged journal of a period; the command line has it in a bundle',
   'incidents.markRead': 'the bell',
   'incidents.takeNews': 'desktop notifications',
+  'kv.activity': 'the chart above the list of changes',
   'lab.load': "the trial's light load; the command line has `demo`",
   'terminals.open': 'at a terminal, there is ssh',
   'terminals.resize': 'at a terminal, there is ssh',
@@ -50,6 +51,7 @@ const onlyOnTheCommandLine: Readonly<Record<string, string>> = {
   'history.setPrometheus': 'only `history query` reads from Prometheus',
   'history.status': 'the size of the history file; the charts say what is missing',
   'hosts.resolve': 'shows what the SSH configuration says of a name, before the host is added',
+  'kv.revisionAt': 'for --at; the console reads at a revision, and lists the time of each',
   'probes.settle': 'a command that has just started the engine waits for its first probes',
 };
 

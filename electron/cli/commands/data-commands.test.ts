@@ -9,9 +9,12 @@ import { SingleMachinePort } from '../../../test/etcd/single-machine-port.ts';
 import { partsFor, put } from '../../../test/fixtures/fake-engine/keys.ts';
 import { fleetOf } from '../../../test/fixtures/fake-engine/views.ts';
 import { createWorld } from '../../../test/fixtures/fake-engine/world.ts';
+import type { AuditEntry } from '../../contract/audit.ts';
 import type { Failure } from '../../contract/model.ts';
 import { kvHandlers, leaseHandlers } from '../../engine/changes/kv/kv-calls.ts';
+import type { DataParts } from '../../engine/changes/kv/nodes-to-ask.ts';
 import { failureIn } from '../context.ts';
+import { print, printJson } from '../output.ts';
 import { createProgram } from '../program.ts';
 
 const joined = vi.hoisted(() => ({ client: {}, isOver: false, pressCtrlC: () => {} }));
@@ -34,6 +37,7 @@ const fleet = fleetOf(createWorld('healthy', Date.now()));
 const { argv } = process;
 let node: SingleMachinePort;
 let folder: string;
+let parts: DataParts;
 let close: () => Promise<void>;
 /** Runs after the engine has done a call, before its answer arrives. */
 let beforeAnswer: (call: string | undefined) => void;
@@ -41,7 +45,7 @@ let beforeAnswer: (call: string | undefined) => void;
 beforeEach(async () => {
   [node, folder, beforeAnswer] = [new SingleMachinePort(), mkdtempSync(join(tmpdir(), 'synod-kv-')), () => {}];
   const served = await partsFor(node);
-  ({ close } = served);
+  ({ close, parts } = served);
   const kv = createRouterClient(kvHandlers(served.parts), {
     interceptors: [(call) => call.next().finally(() => beforeAnswer(call.path[0]))],
   });
@@ -101,4 +105,69 @@ it('leaves nothing of an export that is stopped', async () => {
 it.each(['694d875696c18a0b', '0x694D875696C18A0B', '7587869753155357195'])('finds the lease %s', async (id) => {
   await node.propose({ kind: 'leaseGrant', request: { ID: 7587869753155357195n, TTL: 30n } });
   expect(await failureOf(`lease show ${id}`)).toBeNull();
+});
+
+/** The command that follows these words in an advice. */
+const commandAfter = (lead: string, advice = '') => new RegExp(`${lead}: .*?(kv .*)`).exec(advice)?.[1] ?? '';
+
+/** For a command that only shows its preview. */
+async function advisedBy(command: string): Promise<string> {
+  await failureOf(command);
+  expect(process.exitCode).toBe(2);
+  process.exitCode = undefined;
+  return commandAfter('To run it', [vi.mocked(print).mock.lastCall?.[0]].flat().join());
+}
+
+/** Writes "worse" a minute ago, after a recorded write two minutes before that. */
+async function recordMistake(): Promise<void> {
+  node.recordChanges = true;
+  for (const [value, agoMs] of [
+    ['fine', 180_000],
+    ['worse', 60_000],
+  ] as const) {
+    node.nowUnixMs = () => Date.now() - agoMs;
+    await put(node, 'limits', value);
+  }
+  node.nowUnixMs = Date.now;
+}
+
+it('reads at a time', async () => {
+  await recordMistake();
+  await failureOf('kv get limits --at 2m --json');
+  expect(vi.mocked(printJson).mock.lastCall).toMatchObject([{ found: { value: btoa('fine') } }]);
+  expect(await failureOf('kv list --at 1h')).toMatchObject({ kind: 'noSuchRevision' });
+});
+
+it('only shows an undo without --yes, and advises a command that keeps what is written afterwards', async () => {
+  await recordMistake();
+  const advised = await advisedBy('kv undo lim --to 2m');
+  expect([advised, valueNow()]).toEqual([expect.stringMatching(/--to 20\S+Z --seen 5 --yes$/), 'worse']);
+  await put(node, 'limits', 'later');
+  await failureOf(advised);
+  expect(valueNow()).toBe('later');
+});
+
+it('takes no --yes for a relative time before an earlier undo', async () => {
+  await recordMistake();
+  expect([await failureOf('kv undo lim --to 2m --yes'), valueNow()]).toEqual([null, 'fine']);
+  vi.spyOn(parts.audit, 'during').mockReturnValue([{ kind: 'keysUndo', title: 'Undo' } as AuditEntry]);
+  expect([await advisedBy('kv undo lim --to 30s --yes'), valueNow()]).toEqual([
+    expect.stringMatching(/--to 20/),
+    'fine',
+  ]);
+});
+
+it('says how to go on with an undo that is stopped, and how to take it back', async () => {
+  beforeAnswer = (call) => call === 'undo' && joined.pressCtrlC();
+  const stopped = await failureOf('kv undo --revision 3 --yes');
+  expect([stopped?.kind, valueNow()]).toEqual(['interrupted', 'good']);
+  beforeAnswer = () => {};
+  expect(await failureOf(`${commandAfter('To go on', stopped?.nextStep)} --json`)).toBeNull();
+  const back = commandAfter('To take back what it has written', stopped?.nextStep);
+  expect(vi.mocked(printJson).mock.lastCall).toMatchObject([{ undoCommand: expect.stringContaining(back) as string }]);
+  expect([await failureOf(`${back} --yes`), valueNow()]).toEqual([null, 'bad']);
+});
+
+it('fails if a later write keeps an undo from every key', async () => {
+  expect([(await failureOf('kv undo --revision 2 --yes'))?.kind, valueNow()]).toEqual(['refused', 'bad']);
 });

@@ -1,12 +1,16 @@
 /** What the commands for keys, leases, users and roles have in common. */
+import type { Stamp } from '../../../cluster-node/contract/stamp.ts';
+import { byText, NOT_RECORDED, whyText } from '../../contract/change-list.ts';
 import { keyBytes } from '../../contract/key-text.ts';
+import type { Columns } from '../../contract/tables.ts';
+import { formatTime } from '../../contract/times.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { again } from '../again.ts';
 import type { Values } from '../command.ts';
 import { CommandFailure, failureIn, UsageError } from '../context.ts';
 import { findNode, storedCluster } from '../find.ts';
 import { observedCluster } from '../observed.ts';
-import { clusterOption, whyOption, yesOption } from '../options.ts';
+import { clusterOption, timeOf, whyOption, yesOption } from '../options.ts';
 import { waysOut } from '../stopped.ts';
 
 export const knownByOption = {
@@ -16,6 +20,7 @@ export const readNowOptions = { ...clusterOption, ...knownByOption };
 export const readOptions = {
   ...readNowOptions,
   '--revision <number>': 'read at an earlier revision, unless it is compacted',
+  '--at <time>': 'read at an earlier time: how long ago (15m), a time (14:02), or a date and time',
 };
 /** For a change that is shown first. */
 export const previewedOptions = { ...clusterOption, ...yesOption, ...whyOption };
@@ -26,7 +31,21 @@ export type Where = Awaited<ReturnType<typeof whereOf>>;
 export async function whereOf(client: EngineClient, given: Values<typeof readOptions>) {
   const cluster = await storedCluster(client, given.cluster);
   const asKnownBy = given.asKnownBy === undefined ? null : findNode(cluster, given.asKnownBy).nodeId;
-  return { clusterId: cluster.clusterId, asKnownBy, revision: parseRevision(given.revision) };
+  const source = { clusterId: cluster.clusterId, asKnownBy };
+  if (given.at === undefined) return { ...source, revision: parseRevision(given.revision) };
+  if (given.revision !== undefined) throw new UsageError('give either --at or --revision');
+  const moment = { ...source, atUnixMs: timeOf('--at', given.at) };
+  const { revision } = await read(client, source.clusterId, () => client.kv.revisionAt(moment));
+  return { ...source, revision };
+}
+
+/** Time and author, and the reason if a row has one. */
+export function stampColumns<Row extends { stamp: Stamp | null }>(rows: readonly Row[]): Columns<Row> {
+  return {
+    time: ({ stamp }) => (stamp === null ? NOT_RECORDED : formatTime(stamp.atUnixMs)),
+    by: ({ stamp }) => (stamp === null ? '' : byText(stamp)),
+    ...(rows.some(({ stamp }) => whyText(stamp) !== '') && { why: ({ stamp }: Row) => whyText(stamp) }),
+  };
 }
 
 export function parseKey(text: string): string {

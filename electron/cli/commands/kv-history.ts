@@ -25,6 +25,7 @@ import {
   read,
   readNowOptions,
   readOptions,
+  stampColumns,
   type Where,
   whereOf,
 } from './data.ts';
@@ -34,14 +35,15 @@ const RUNBOOK = 'synod runbook keys-deleted';
 
 export const keyHistoryCommands = [
   command('kv versions <key>', {
-    about: 'list the versions of a key, also of a deleted one, newest first',
+    about: 'list the versions of a key, also of a deleted one, with time and author, newest first',
     options: { ...readOptions, '--count <n>': { about: 'how many', parse: wholeNumber(1, 1000), default: 50 } },
     async run(given, client) {
       const at = { ...(await whereOf(client, given)), key: parseKey(given.key) };
       const history = await historyOf(client, { ...at, limit: given.count }, read);
       const oldest = history.versions.at(-1)?.revision ?? 1;
-      if (history.hasMore) note(`For older versions: ${again({ '--revision': String(oldest - 1) })}`);
-      printResult(given, history, () => table(history.versions, versionColumns) ?? []);
+      if (history.hasMore) note(`For older versions: ${again({ '--at': null, '--revision': String(oldest - 1) })}`);
+      const columns = { ...versionColumns, ...stampColumns(history.versions) };
+      printResult(given, history, () => table(history.versions, columns) ?? []);
     },
   }),
   command('kv diff <key>', {
@@ -122,7 +124,7 @@ function changedSince(key: string, revision: number): CommandFailure {
   return new CommandFailure({
     kind: 'changedSince',
     message,
-    nextStep: `To see what would change now: ${again({ '--seen': null, '--yes': null })}`,
+    nextStep: `To see what would change now: ${again({ '--seen': null, '--yes': false })}`,
   });
 }
 

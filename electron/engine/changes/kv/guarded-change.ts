@@ -65,10 +65,14 @@ export function unchangedSince(key: Uint8Array, modRevision: number): Compare {
 
 /** The key keeps its lease. */
 export function writing(key: Uint8Array, value: Uint8Array, isThere: boolean): RequestOp {
-  return { request: { $case: 'requestPut', value: PutRequest.create({ key, value, ignoreLease: isThere }) } };
+  return putting({ key, value, ignoreLease: isThere });
 }
 
-function deletion(key: Uint8Array): RequestOp {
+export function putting(request: Partial<PutRequest>): RequestOp {
+  return { request: { $case: 'requestPut', value: PutRequest.create(request) } };
+}
+
+export function deletion(key: Uint8Array): RequestOp {
   return {
     request: { $case: 'requestDeleteRange', value: { key, rangeEnd: new Uint8Array(0), prevKv: false } },
   };

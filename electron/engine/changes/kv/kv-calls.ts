@@ -1,11 +1,14 @@
 import { implement } from '@orpc/server';
 import { contract } from '../../../contract/contract.ts';
+import { activityOf, listChanges, revisionAt } from './change-list.ts';
 import { diffOfKey, versionsOfKey } from './key-history.ts';
 import { importBatch, previewImport } from './key-import.ts';
 import { exportKeys, findKeys, sizesOfKeys } from './key-search.ts';
 import { deleteKey, getKey, listKeyValues, putKey, restoreKey } from './key-values.ts';
 import { getLease, listLeases, listLocks, revokeLease } from './leases.ts';
 import type { DataParts } from './nodes-to-ask.ts';
+import { previewUndo } from './undo-preview.ts';
+import { undoStep } from './undo-step.ts';
 
 export function kvHandlers(parts: DataParts) {
   const os = implement(contract.kv);
@@ -23,6 +26,11 @@ export function kvHandlers(parts: DataParts) {
     export: os.export.handler(({ input }) => exportKeys(nodesFor, input)),
     previewImport: os.previewImport.handler(({ input }) => previewImport(parts, input)),
     import: os.import.handler(({ input }) => importBatch(parts, input)),
+    changes: os.changes.handler(({ input }) => listChanges(nodesFor, input)),
+    activity: os.activity.handler(({ input }) => activityOf(nodesFor, input)),
+    revisionAt: os.revisionAt.handler(({ input }) => revisionAt(nodesFor, input)),
+    previewUndo: os.previewUndo.handler(({ input }) => previewUndo(parts, input)),
+    undo: os.undo.handler(({ input }) => undoStep(parts, input)),
   });
 }
 

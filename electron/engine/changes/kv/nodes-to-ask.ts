@@ -15,7 +15,7 @@ export type NodesFor = (about: {
 /** What everything needs that reads or changes a cluster's data. */
 export interface DataParts {
   readonly nodesFor: NodesFor;
-  readonly audit: Pick<Audit, 'of' | 'progress'>;
+  readonly audit: Pick<Audit, 'of' | 'progress' | 'during'>;
 }
 
 /** The leader comes first, then its followers. */

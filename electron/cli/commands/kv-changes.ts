@@ -1,0 +1,199 @@
+/** Who changed which keys and when, and taking that back. */
+import type { ListedChange } from '../../../cluster-node/contract/key-changes.ts';
+import { type Spans, spansIn, spansText } from '../../../cluster-node/contract/revision-spans.ts';
+import { byText, type ChangeList, changedKeysText, changeText, keyCount } from '../../contract/change-list.ts';
+import {
+  keysLeft,
+  leftAlone,
+  runUndo,
+  type UndoOrder,
+  type UndoPreview,
+  type UndoProgress,
+  type UndoQuestion,
+} from '../../contract/key-undo.ts';
+import { formatTime, isRelativeTime } from '../../contract/times.ts';
+import type { EngineClient } from '../../serve/engine-socket.ts';
+import { again, commandLine, type OtherOptions } from '../again.ts';
+import { command } from '../command.ts';
+import { agreeToPreview } from '../consent.ts';
+import { CommandFailure, failureIn, Interrupted, note, printResult, repeatWith, UsageError } from '../context.ts';
+import { storedCluster } from '../find.ts';
+import { keepTelling } from '../follow.ts';
+import { periodOf, timeOf, wholeNumber } from '../options.ts';
+import { onFirstInterrupt } from '../signals.ts';
+import { table } from '../table.ts';
+import {
+  answered,
+  parseKey,
+  parseRevision,
+  previewedOptions,
+  read,
+  readNowOptions,
+  stampColumns,
+  whereOf,
+} from './data.ts';
+
+export const keyChangeCommands = [
+  command('kv changes [prefix]', {
+    about: 'list who changed keys and when, newest first; a revision is one line',
+    options: {
+      ...readNowOptions,
+      '--from <time>': 'start: how long ago (15m), a time (14:02), or a date and time',
+      '--to <time>': 'end, in the same form',
+      '--by <name>': 'only authors that contain this: a user, certificate, address or operator',
+      '--deletions': 'only changes that deleted keys',
+      '--revision <number>': 'begin at this revision and go back',
+      '--count <n>': { about: 'how many', parse: wholeNumber(1, 1000), default: 50 },
+    },
+    prepare({ prefix = '', from, to, by = '', deletions: onlyDeletions = false }) {
+      const period = from === undefined ? null : periodOf({ from, to: to ?? 'now' });
+      const toUnixMs = to === undefined ? null : (period?.toUnixMs ?? timeOf('--to', to));
+      const fromUnixMs = period?.fromUnixMs ?? null;
+      // The list shows seconds, and an end that is copied from a line includes that line.
+      const end = toUnixMs !== null && toUnixMs % 1000 === 0 ? toUnixMs + 999 : toUnixMs;
+      return { prefix: parseKey(prefix), fromUnixMs, toUnixMs: end, by, onlyDeletions };
+    },
+    async run(given, client, filter) {
+      const { revision: upTo, ...where } = await whereOf(client, given);
+      const order = { ...where, ...filter, upTo, limit: given.count };
+      const list = await read(client, where.clusterId, () => client.kv.changes(order));
+      const columns = {
+        revision: (one: ListedChange) => one.revision,
+        change: changeText,
+        keys: changedKeysText,
+        ...stampColumns(list.changes),
+      };
+      printResult(given, list, () => table(list.changes, columns) ?? 'No such change is in the history.');
+      const { name, settings } = await storedCluster(client, given.cluster);
+      note(...limitsOf(list, filter.fromUnixMs));
+      if (settings?.recordChanges !== true)
+        note(
+          `${name} records no times and authors. To turn that on: synod cluster configure ${name} --record-changes on`,
+        );
+      if (list.next === null) return;
+      const start = given.from && isRelativeTime(given.from) ? { '--from': exactly(filter.fromUnixMs ?? 0) } : {};
+      note(`For older changes: ${again({ ...start, '--revision': String(list.next) })}`);
+    },
+  }),
+  command('kv undo [prefix]', {
+    about: 'take changes back with new writes, after a preview; keeps later writes, and is safe to repeat',
+    args: { prefix: "only keys that start with this; needed with --to, where '' means all keys" },
+    options: {
+      '--revision <number>': 'take back this one change; or several, as in 341-350+352',
+      '--to <time>': 'take back all changes since then: how long ago (15m), a time (14:02), or a date and time',
+      '--seen <revision>': 'the revision of an earlier preview; what was written after it is kept',
+      ...previewedOptions,
+    },
+    prepare: (given) => ({
+      target: targetOf(given),
+      prefix: parseKey(given.prefix ?? ''),
+      seen: parseRevision(given.seen),
+    }),
+    async run(given, client, question) {
+      const { clusterId, name } = await storedCluster(client, given.cluster);
+      const preview = await answered(client, clusterId, () => client.kv.previewUndo({ clusterId, ...question }));
+      const { plan, tallies, change } = preview;
+      // With --seen, the run finds the revisions of the run before, and so the way back.
+      if (plan.total === 0 && !(given.yes && question.seen !== null))
+        return printResult(given, { tallies, revisions: [], undoCommand: null }, withoutWrites(preview));
+      const { target } = question;
+      const time = target.kind === 'since' ? { '--to': exactly(target.atUnixMs) } : {};
+      const pinned = { ...time, '--seen': String(plan.seen) };
+      // Typed again a little later, "10m" may lie after the mistake and before its undo.
+      const hasMoved = preview.coversUndo && isRelativeTime(given.to ?? '');
+      if (hasMoved && given.yes) note(`"${given.to}" is another time at each run, so --yes does not count here.`);
+      const more = change === null ? [] : [`  ${describe(change)}`];
+      await agreeToPreview({ ...given, yes: given.yes && !hasMoved }, preview, { more, pinned });
+      const goOn = { ...pinned, '--yes': true } as const;
+      repeatWith(client, goOn);
+      const wayBack = (spans: Spans) =>
+        spans.length === 0 ? null : commandLine(['kv', 'undo', '--revision', spansText(spans), '--cluster', name]);
+      const done = await follow(client, { clusterId, plan, why: given.why ?? null }, { goOn, wayBack });
+      const undoCommand = wayBack(done.revisions);
+      printResult(given, { tallies: done.tallies, revisions: done.revisions, undoCommand }, () => [
+        done.outcome,
+        ...leftAlone(done.tallies).filter((line) => !preview.warnings.includes(line)),
+        ...(undoCommand === null ? [] : [`To take this undo back: ${undoCommand}`]),
+      ]);
+    },
+  }),
+];
+
+const exactly = (unixMs: number) => new Date(unixMs).toISOString();
+
+/** What the list cannot show. */
+function limitsOf({ oldest, next, hasUnrecorded }: ChangeList, fromUnixMs: number | null): string[] {
+  const isCut = next === null && oldest.isCompacted && (fromUnixMs ?? 0) < (oldest.atUnixMs ?? Infinity);
+  const time = oldest.atUnixMs === null ? '' : `, ${formatTime(oldest.atUnixMs)}`;
+  return [
+    hasUnrecorded &&
+      'Changes without a recorded time and author are left out. To see them, give no --from, --to or --by.',
+    isCut && `The history begins at revision ${oldest.revision}${time}. Older changes were compacted away.`,
+  ].filter((line) => line !== false);
+}
+
+function targetOf({
+  prefix,
+  revision,
+  to,
+}: Partial<Record<'prefix' | 'revision' | 'to', string | undefined>>): UndoQuestion['target'] {
+  if (revision !== undefined && to === undefined) {
+    const spans = spansIn(revision);
+    if (spans !== null) return { kind: 'revisions', spans };
+    throw new UsageError(`"${revision}" is not a revision. "synod kv changes" lists them`);
+  }
+  if (to === undefined || revision !== undefined)
+    throw new UsageError('give either --revision, or a prefix with --to. "synod kv changes" lists revisions and times');
+  if (prefix === undefined) throw new UsageError("--to needs a prefix. For all keys, give an empty one: ''");
+  return { kind: 'since', atUnixMs: timeOf('--to', to) };
+}
+
+function describe(change: ListedChange): string {
+  const { stamp, revision } = change;
+  const made = stamp === null ? '' : `, at ${formatTime(stamp.atUnixMs)} by ${byText(stamp)}`;
+  return `Revision ${revision} ${changeText(change)}: ${changedKeysText(change)}${made}.`;
+}
+
+/** Throws CommandFailure if no key is as it was, and none can be taken back. */
+function withoutWrites({ title, tallies, warnings }: UndoPreview): () => string[] {
+  const same = tallies.same.count;
+  if (same === 0 && keysLeft(tallies) > 0)
+    throw new CommandFailure({
+      kind: 'refused',
+      message: `${title}: no key can be taken back. ${warnings.join(' ')}`,
+      nextStep:
+        'Nothing was changed. To write an earlier value of one key all the same: synod kv restore KEY --revision N',
+    });
+  const why =
+    same === 0 ? 'no such key was changed' : `${keyCount(same)} ${same === 1 ? 'is' : 'are'} as before already`;
+  return () => [`Nothing to undo: ${why}.`, ...warnings];
+}
+
+/** Ctrl-C stops after the running step. A failure has the commands that go on and that go back. */
+async function follow(
+  client: EngineClient,
+  order: UndoOrder,
+  { goOn, wayBack }: { goOn: OtherOptions; wayBack: (spans: Spans) => string | null },
+): Promise<UndoProgress> {
+  const state = { last: null as UndoProgress | null, isStopped: false };
+  const ways = (mayGoOn: boolean) => {
+    const back = wayBack(state.last?.revisions ?? []);
+    return [mayGoOn && `To go on: ${again(goOn)}`, back && `To take back what it has written: ${back}`].filter(Boolean);
+  };
+  const stopListening = onFirstInterrupt(() => (state.isStopped = true));
+  const stopTelling = keepTelling(() => (state.last === null ? [] : [`  ${state.last.outcome}`]));
+  try {
+    for await (state.last of runUndo((step) => answered(client, order.clusterId, () => client.kv.undo(step)), order)) {
+      if (state.last.next === null) return state.last;
+      if (state.isStopped) break;
+    }
+  } catch (error) {
+    const failure = failureIn(error);
+    const nextStep = [failure.nextStep, ...ways(failure.kind !== 'noSuchRevision')].join('\n');
+    throw new CommandFailure({ ...failure, nextStep });
+  } finally {
+    stopListening();
+    stopTelling();
+  }
+  throw new Interrupted({ kind: 'interrupted', message: state.last?.outcome ?? '', nextStep: ways(true).join('\n') });
+}

@@ -1,0 +1,68 @@
+/** Who changed which keys, and when: the history by revision, as far as it is not compacted. */
+import * as z from 'zod';
+import { inspections } from '../../cluster-node/contract/inspection.ts';
+import {
+  bucketSchema,
+  changeFilterSchema,
+  type ListedChange,
+  listedChangeSchema,
+} from '../../cluster-node/contract/key-changes.ts';
+import { authorName, type Stamp } from '../../cluster-node/contract/stamp.ts';
+import { call } from './call.ts';
+import { prefixSchema, readingSchema, readSchema, revisionSchema } from './kv.ts';
+
+const sourceSchema = readingSchema.omit({ revision: true });
+const filteredSchema = sourceSchema.extend({ ...changeFilterSchema.shape, prefix: prefixSchema });
+
+/** `upTo` null: from the newest on. Otherwise `next` of the page before. */
+const changesRequestSchema = filteredSchema.extend({
+  upTo: revisionSchema.nullable(),
+  limit: z.number().int().min(1).max(1000),
+});
+export type ChangesRequest = z.infer<typeof changesRequestSchema>;
+
+/** Newest first. Keys are in the form of `keyText`. */
+const changeListSchema = readSchema.extend(inspections.Changes.answer.omit({ revision: true }).shape);
+export type ChangeList = z.infer<typeof changeListSchema>;
+
+const activityRequestSchema = filteredSchema.extend({ bucketMs: z.number().int().min(1) });
+export type ActivityRequest = z.infer<typeof activityRequestSchema>;
+
+const activitySchema = readSchema.extend({
+  /** Oldest first, without the empty ones. Each begins at a multiple of `bucketMs`. */
+  buckets: z.array(bucketSchema),
+  /** The change that deleted the most keys. null: none deleted any. */
+  largest: listedChangeSchema.nullable(),
+});
+export type Activity = z.infer<typeof activitySchema>;
+
+const momentSchema = sourceSchema.extend({ atUnixMs: z.number().min(0).max(8e15) });
+export type Moment = z.infer<typeof momentSchema>;
+
+export const changeListCalls = {
+  changes: call.input(changesRequestSchema).output(changeListSchema),
+  activity: call.input(activityRequestSchema).output(activitySchema),
+  /** The revision that the cluster had at a time. Fails with `noSuchRevision` if that is not known. */
+  revisionAt: call.input(momentSchema).output(readSchema),
+};
+
+export const NOT_RECORDED = 'not recorded';
+
+/** "1 key", "3,000 keys". */
+export const keyCount = (count: number): string => `${count.toLocaleString('en-US')} key${count === 1 ? '' : 's'}`;
+
+/** "put", "deleted 3,000 keys", "put 2 keys, deleted 1 key". */
+export function changeText({ puts, deletes }: Pick<ListedChange, 'puts' | 'deletes'>): string {
+  if (puts + deletes === 1) return puts === 1 ? 'put' : 'deleted';
+  return [puts > 0 && `put ${keyCount(puts)}`, deletes > 0 && `deleted ${keyCount(deletes)}`]
+    .filter(Boolean)
+    .join(', ');
+}
+
+/** "config/limits", or "config/…" for several keys. */
+export function changedKeysText({ prefix, isOneKey }: Pick<ListedChange, 'prefix' | 'isOneKey'>): string {
+  return isOneKey ? prefix : prefix === '' ? '(no common prefix)' : `${prefix}…`;
+}
+
+export const byText = (stamp: Stamp | null): string => (stamp === null ? NOT_RECORDED : authorName(stamp.author));
+export const whyText = (stamp: Stamp | null): string => (stamp?.author.kind === 'console' && stamp.author.why) || '';

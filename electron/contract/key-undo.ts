@@ -1,0 +1,126 @@
+/** Takes changes of keys back, by new writes. The calls, their steps and their words, for console and command line alike. */
+import * as z from 'zod';
+import { inspections, MOST_PAGE_BYTES } from '../../cluster-node/contract/inspection.ts';
+import {
+  type Fate,
+  leftFates,
+  listedChangeSchema,
+  type UndoTallies,
+  undoTalliesSchema,
+  writtenFates,
+} from '../../cluster-node/contract/key-changes.ts';
+import { spansSchema } from '../../cluster-node/contract/revision-spans.ts';
+import { call } from './call.ts';
+import { keyCount } from './change-list.ts';
+import { changeSchema, prefixSchema, revisionSchema } from './kv.ts';
+import { clusterIdSchema } from './model.ts';
+import { previewSchema } from './preview.ts';
+
+const count = z.number().int().min(0);
+
+const undoQuestionSchema = z.object({
+  clusterId: clusterIdSchema,
+  /** Only keys below it are touched. */
+  prefix: prefixSchema,
+  target: z.discriminatedUnion('kind', [
+    z.object({ kind: z.literal('revisions'), spans: spansSchema.min(1) }),
+    /** Everything after this time, up to `seen`. */
+    z.object({ kind: z.literal('since'), atUnixMs: z.number().min(0).max(8e15) }),
+  ]),
+  /** The revision of an earlier preview, to go on with that undo. null: now. */
+  seen: revisionSchema.nullable(),
+});
+export type UndoQuestion = z.infer<typeof undoQuestionSchema>;
+
+/** The consent. No key is written that has a version after those of `spans`, and they all are up to `seen`. */
+const undoPlanSchema = z.object({
+  title: z.string().max(10_000),
+  prefix: prefixSchema,
+  spans: spansSchema,
+  seen: revisionSchema,
+  /** The number of keys that the preview found to write. */
+  total: count,
+});
+export type UndoPlan = z.infer<typeof undoPlanSchema>;
+
+const undoPreviewSchema = previewSchema.extend({
+  plan: undoPlanSchema,
+  /** Keys are in the form of `keyText`. */
+  tallies: undoTalliesSchema,
+  /** What is undone, if it is one revision. */
+  change: listedChangeSchema.nullable(),
+  /** This console ran an undo after the target's time, which may now be taken back too. */
+  coversUndo: z.boolean(),
+});
+export type UndoPreview = z.infer<typeof undoPreviewSchema>;
+
+const undoProgressSchema = z.object({
+  undoId: z.string().regex(/^a-[a-z0-9]{1,32}$/),
+  /** Where the next step begins. null: the undo is complete. */
+  next: z.base64().nullable(),
+  /** The keys before `next`, which were read back. */
+  tallies: undoTalliesSchema,
+  /** The number of keys that this run has written. */
+  written: count,
+  /** The revisions of this undo, also of earlier runs with the same `seen`. Undoing them takes it back. */
+  revisions: spansSchema,
+  /** Revisions that belong to it if the rest of their keys do. */
+  undecided: inspections.Undo.answer.shape.undoneAt,
+  /** The revision of the last step. null: it wrote nothing. */
+  wroteAt: revisionSchema.nullable(),
+  /** The size of the next transaction. */
+  pageBytes: count.max(MOST_PAGE_BYTES),
+  /** Where it stands, in a sentence. */
+  outcome: z.string(),
+});
+export type UndoProgress = z.infer<typeof undoProgressSchema>;
+
+const undoOrderSchema = changeSchema.omit({ key: true }).extend({ plan: undoPlanSchema });
+export type UndoOrder = z.infer<typeof undoOrderSchema>;
+/** `before`: the answer to the step before. null: this is the first. */
+const undoStepSchema = undoOrderSchema.extend({ before: undoProgressSchema.nullable() });
+export type UndoStep = z.infer<typeof undoStepSchema>;
+
+export const keyUndoCalls = {
+  /** Fails with `noSuchRevision` if the history does not have the state before. */
+  previewUndo: call.input(undoQuestionSchema).output(undoPreviewSchema),
+  /** One step, with at most one transaction. It is safe to repeat. A failure says how far the undo got. */
+  undo: call.input(undoStepSchema).output(undoProgressSchema),
+};
+
+/** Takes step after step. Whoever stops asking stops the undo between two of them. */
+export async function* runUndo(
+  step: (order: UndoStep) => Promise<UndoProgress>,
+  order: UndoOrder,
+): AsyncGenerator<UndoProgress> {
+  for (let before: UndoProgress | null = null; before?.next !== null; ) {
+    before = await step({ ...order, before });
+    yield before;
+  }
+}
+
+const sumOf = (tallies: UndoTallies, some: readonly Fate[]) => some.reduce((sum, one) => sum + tallies[one].count, 0);
+export const keysToWrite = (tallies: UndoTallies): number => sumOf(tallies, writtenFates);
+export const keysLeft = (tallies: UndoTallies): number => sumOf(tallies, leftFates);
+
+/** Why keys are left alone. Each follows "3 keys". */
+export const leftBecause = {
+  writtenSince: 'written or deleted again since',
+  lock: 'of a lock or an election',
+  deadLease: 'whose lease has ended',
+  tooLarge: 'too large for a request',
+} as const satisfies Record<(typeof leftFates)[number], string>;
+
+/** "Left alone: 7 keys written or deleted again since (a, b, c, d, e and 2 more)." One sentence for each reason. */
+export function leftAlone(tallies: UndoTallies): string[] {
+  return leftFates
+    .filter((fate) => tallies[fate].count > 0)
+    .map((fate) => `Left alone: ${keyCount(tallies[fate].count)} ${leftBecause[fate]} (${examplesOf(tallies[fate])}).`);
+}
+
+const EXAMPLE_LENGTH = 100;
+
+export function examplesOf({ count: all, keys }: UndoTallies[Fate]): string {
+  const shown = keys.map((key) => (key.length > EXAMPLE_LENGTH ? `${key.slice(0, EXAMPLE_LENGTH)}…` : key));
+  return shown.join(', ') + (all > keys.length ? ` and ${(all - keys.length).toLocaleString('en-US')} more` : '');
+}

@@ -1,0 +1,132 @@
+/** The history by revision and by time. A node goes through a bounded part of it for each request. */
+import type { InspectionAnswer } from '../../../../cluster-node/contract/inspection.ts';
+import type { Bucket, ChangeFilter, ListedChange } from '../../../../cluster-node/contract/key-changes.ts';
+import type { Activity, ActivityRequest, ChangeList, ChangesRequest, Moment } from '../../../contract/change-list.ts';
+import { formatZonedTime } from '../../../contract/times.ts';
+import type { EtcdClient } from '../../hosts/etcd/client.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { askNodes } from './ask-nodes.ts';
+import { rawOf, textOfRaw, textOfRawPrefix } from './key-forms.ts';
+import { answeredBy, type NodesFor } from './nodes-to-ask.ts';
+
+type Filter = ChangeFilter & { readonly serializable: boolean };
+
+/** A shell's clock may be a little ahead of the engine's. */
+const AHEAD_MS = 2000;
+
+export async function listChanges(nodesFor: NodesFor, asked: ChangesRequest): Promise<ChangeList> {
+  const { value, member } = await askNodes(await nodesFor(asked), async (client) => {
+    const ask = (upTo: number | null, limit: number) => client.inspect('Changes', { ...filterOf(asked), upTo, limit });
+    const page = await ask(asked.upTo, asked.limit);
+    while (page.next !== null && page.changes.length < asked.limit) {
+      const { changes, next, hasUnrecorded } = await ask(page.next, asked.limit - page.changes.length);
+      page.changes.push(...changes);
+      page.next = next;
+      page.hasUnrecorded ||= hasUnrecorded;
+    }
+    return page;
+  });
+  return { ...answeredBy(member), ...value, changes: value.changes.map(asText) };
+}
+
+export async function activityOf(nodesFor: NodesFor, asked: ActivityRequest): Promise<Activity> {
+  const filter = filterOf(asked);
+  const { value, member } = await askNodes(await nodesFor(asked), async (client) => {
+    const ask = (upTo: number | null) => client.inspect('Activity', { ...filter, bucketMs: asked.bucketMs, upTo });
+    const buckets = new Map<number, Bucket>();
+    let largest: InspectionAnswer<'Activity'>['largest'] = null;
+    for (let page = await ask(null); ; page = await ask(page.next)) {
+      for (const { atUnixMs, puts, deletes } of page.buckets) {
+        const sum = buckets.get(atUnixMs) ?? { puts: 0, deletes: 0 };
+        buckets.set(atUnixMs, { atUnixMs, puts: sum.puts + puts, deletes: sum.deletes + deletes });
+      }
+      if ((page.largest?.deletes ?? 0) > (largest?.deletes ?? 0)) largest = page.largest;
+      if (page.next !== null) continue;
+      const change = largest && (await changeAt(client, largest.revision, filter));
+      return { revision: page.revision, buckets: [...buckets.values()].reverse(), largest: change };
+    }
+  });
+  return { ...answeredBy(member), ...value };
+}
+
+/** What one revision did below a raw prefix. null: nothing, or the history does not have it. */
+export async function changeAt(
+  client: EtcdClient,
+  revision: number,
+  { prefix, serializable }: Pick<Filter, 'prefix' | 'serializable'>,
+): Promise<ListedChange | null> {
+  const any = { fromUnixMs: null, toUnixMs: null, by: '', onlyDeletions: false };
+  const { changes } = await client.inspect('Changes', { ...any, prefix, serializable, upTo: revision, limit: 1 });
+  return changes[0]?.revision === revision ? asText(changes[0]) : null;
+}
+
+/** Throws FailureError `noSuchRevision`. */
+export async function revisionAt(nodesFor: NodesFor, asked: Moment) {
+  const { atUnixMs: unixMs } = asked;
+  const time = formatZonedTime(unixMs);
+  if (unixMs > Date.now() + AHEAD_MS)
+    throw new FailureError({
+      kind: 'noSuchRevision',
+      message: `${time} is in the future: it is ${formatZonedTime(Date.now())} now.`,
+      nextStep: 'Choose an earlier time.',
+    });
+  const nodes = await nodesFor(asked);
+  const { value, member } = await askNodes(nodes, async (client) => {
+    const serializable = asked.asKnownBy !== null;
+    const at = await client.inspect('RevisionAt', { unixMs, serializable });
+    if (at.kind === 'known') return at.revision;
+    const newest = { prefix: '', fromUnixMs: null, toUnixMs: null, by: '', onlyDeletions: false, upTo: null, limit: 1 };
+    const { oldest } = await client.inspect('Changes', { ...newest, serializable });
+    throw unknownAt(at, { cluster: nodes.cluster, time, oldest });
+  });
+  return { ...answeredBy(member), revision: value };
+}
+
+function unknownAt(
+  at: Exclude<InspectionAnswer<'RevisionAt'>, { kind: 'known' }>,
+  { cluster, time, oldest }: { cluster: string; time: string; oldest: ChangeList['oldest'] },
+): FailureError {
+  const kind = 'noSuchRevision';
+  const byRevision = 'find the revision in the list of changes';
+  const listing = { kind: 'showChanges', cluster } as const;
+  const untilUnixMs = at.kind === 'tooEarly' ? at.earliestUnixMs : at.untilUnixMs;
+  if (untilUnixMs === null) {
+    const since = at.kind === 'tooEarly' ? '' : ` since ${formatZonedTime(at.sinceUnixMs)}`;
+    return new FailureError({
+      kind,
+      message: `${cluster} has recorded no time of a change${since}, so its keys at ${time} are not known.`,
+      nextStep: `Instead, ${byRevision}. Later changes have times if the setting “Record changes” is on.`,
+      remedies: [listing, { kind: 'recordChanges', cluster }],
+    });
+  }
+  // Rounded up, so that the time works when it is typed.
+  const until = formatZonedTime(Math.ceil(untilUnixMs / 1000) * 1000);
+  if (at.kind === 'notRecorded')
+    return new FailureError({
+      kind,
+      message: `${cluster} recorded no times between ${formatZonedTime(at.sinceUnixMs)} and ${until}, so its keys at ${time} are not known.`,
+      nextStep: `Choose a time outside that period, or ${byRevision}.`,
+      remedies: [listing],
+    });
+  if (oldest.isCompacted && oldest.atUnixMs !== null)
+    return new FailureError({
+      kind,
+      message: `The history of ${cluster} begins at ${until}. What it held at ${time} was compacted away.`,
+      nextStep: 'Choose that time or a later one. Older values are only in backups.',
+      remedies: [{ kind: 'readRunbook', runbook: 'keys-deleted' }],
+    });
+  return new FailureError({
+    kind,
+    message: `The first time that ${cluster} has recorded is ${until}, so its keys at ${time} are not known.`,
+    nextStep: `Choose that time or a later one, or ${byRevision}.`,
+    remedies: [listing],
+  });
+}
+
+function filterOf({ prefix, fromUnixMs, toUnixMs, by, onlyDeletions, asKnownBy }: Omit<ActivityRequest, 'bucketMs'>) {
+  return { prefix: rawOf(prefix), fromUnixMs, toUnixMs, by, onlyDeletions, serializable: asKnownBy !== null };
+}
+
+function asText(change: ListedChange): ListedChange {
+  return { ...change, prefix: (change.isOneKey ? textOfRaw : textOfRawPrefix)(change.prefix) };
+}

@@ -1,0 +1,130 @@
+/** What an undo would do. A node judges the keys, so no value travels for it. */
+import {
+  commonStart,
+  noUndoTallies,
+  talliesBy,
+  UNDO_EXAMPLES,
+  type UndoTallies,
+} from '../../../../cluster-node/contract/key-changes.ts';
+import { onlyRevision, type Spans, spansText } from '../../../../cluster-node/contract/revision-spans.ts';
+import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { keyCount } from '../../../contract/change-list.ts';
+import { examplesOf, keysToWrite, leftAlone, type UndoPreview, type UndoQuestion } from '../../../contract/key-undo.ts';
+import { settingTexts } from '../../../contract/settings.ts';
+import { formatZonedTime } from '../../../contract/times.ts';
+import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
+import type { EtcdClient } from '../../hosts/etcd/client.ts';
+import { FailureError } from '../../state/failures/failure.ts';
+import { askNodes } from './ask-nodes.ts';
+import { changeAt, revisionAt } from './change-list.ts';
+import { rawOf, textOfRaw, textOfRawPrefix } from './key-forms.ts';
+import type { DataParts } from './nodes-to-ask.ts';
+
+/** The kind of its entries in the audit. */
+export const UNDO_KIND = 'keysUndo';
+/** From this size on, the preview says how much it writes. */
+const MUCH_BYTES = 16 * 2 ** 20;
+const TITLED_SPANS = 3;
+
+export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoQuestion): Promise<UndoPreview> {
+  const { target } = asked;
+  const since = target.kind === 'since' && (await revisionAt(nodesFor, { ...asked, ...target, asKnownBy: null }));
+  const nodes = await nodesFor(asked);
+  const { cluster, maxRequestBytes: requestBytes } = nodes;
+  const { value } = await askNodes(nodes, async (client) => {
+    const { header } = await client.range({ key: Uint8Array.of(0), countOnly: true });
+    const now = Number(header?.revision);
+    const seen = asked.seen ?? now;
+    const after: Spans = since && since.revision < seen ? [[since.revision + 1, seen]] : [];
+    const spans = target.kind === 'revisions' ? target.spans : after;
+    refuseFuture(Math.max(seen, spans.at(-1)?.[1] ?? 0), { cluster, now });
+    const only = onlyRevision(spans);
+    const change =
+      only === null ? null : await changeAt(client, only, { prefix: rawOf(asked.prefix), serializable: false });
+    // One change of a few keys need not go through all others.
+    const prefix = change !== null && change.prefix.length > asked.prefix.length ? change.prefix : asked.prefix;
+    return { seen, spans, change, ...(await tally(client, { prefix: rawOf(prefix), spans, seen, requestBytes })) };
+  });
+  const { seen, spans, change, tallies, common, bytes } = value;
+  const title = titleOf(asked);
+  const total = keysToWrite(tallies);
+  const period = target.kind === 'since' && { fromUnixMs: target.atUnixMs, toUnixMs: Infinity };
+  const earlier = period && total > 0 && asked.seen === null ? audit.during({ cluster, ...period, limit: 1000 }) : [];
+  const covered = earlier.find(({ kind }) => kind === UNDO_KIND);
+  const prefix = common === null ? asked.prefix : textOfRawPrefix(common);
+  return {
+    title,
+    runs: runsOf(tallies),
+    refusals: [],
+    warnings: [
+      ...leftAlone(tallies),
+      tallies.tooLarge.count > 0 &&
+        `To write large keys too, raise the setting “${settingTexts.maxRequestBytes.label}”, apply it, and undo again.`,
+      bytes >= MUCH_BYTES && `This writes ${formatBytes(bytes)}, which count towards the quota.`,
+      covered !== undefined &&
+        `An undo ran after that time: “${covered.title}”. What it wrote to these keys is taken back too.`,
+    ].filter((warning) => warning !== false),
+    plan: { title, prefix: prefix.startsWith(asked.prefix) ? prefix : asked.prefix, spans, seen, total },
+    tallies,
+    change: target.kind === 'revisions' ? change : null,
+    coversUndo: covered !== undefined,
+  };
+}
+
+async function tally(client: EtcdClient, asked: { prefix: string; spans: Spans; seen: number; requestBytes: number }) {
+  const sum = { tallies: noUndoTallies(), common: null as string | null, bytes: 0 };
+  for (let from = asked.spans.length === 0 ? null : ''; from !== null; ) {
+    const request = { ...asked, from, writing: null, serializable: false };
+    const page = await client.inspect('Undo', request).catch((error: unknown) => {
+      throw error instanceof EtcdCallError && error.refusal === 'compacted' ? compacted(asked.spans) : error;
+    });
+    sum.tallies = withRawTallies(sum.tallies, page.tallies);
+    sum.common = page.common === null ? sum.common : commonStart(sum.common, page.common);
+    sum.bytes += page.bytes;
+    from = page.next;
+  }
+  return sum;
+}
+
+/** Adds the tallies of a node's answer. */
+export function withRawTallies(sum: UndoTallies, raw: UndoTallies): UndoTallies {
+  return talliesBy((fate) => ({
+    count: sum[fate].count + raw[fate].count,
+    keys: [...sum[fate].keys, ...raw[fate].keys.map(textOfRaw)].slice(0, UNDO_EXAMPLES),
+  }));
+}
+
+function titleOf({ target, prefix }: UndoQuestion): string {
+  if (target.kind === 'since')
+    return `Undo the changes of ${prefix === '' ? 'all keys' : prefix} since ${formatZonedTime(target.atUnixMs)}`;
+  const { spans } = target;
+  const list = spansText(spans.slice(0, TITLED_SPANS)) + (spans.length > TITLED_SPANS ? ' and more' : '');
+  return `Undo revision${onlyRevision(spans) === null ? 's' : ''} ${list}${prefix === '' ? '' : ` for ${prefix}`}`;
+}
+
+function runsOf({ returns, changes, goes }: UndoTallies): string[] {
+  return [
+    returns.count > 0 && `Bring back ${keyCount(returns.count)} (${examplesOf(returns)}).`,
+    changes.count > 0 && `Write the earlier value of ${keyCount(changes.count)} (${examplesOf(changes)}).`,
+    goes.count > 0 && `Delete ${keyCount(goes.count)} that did not exist before (${examplesOf(goes)}).`,
+  ].filter((line) => line !== false);
+}
+
+function refuseFuture(revision: number, { cluster, now }: { cluster: string; now: number }): void {
+  if (revision <= now) return;
+  throw new FailureError({
+    kind: 'noSuchRevision',
+    message: `There is no revision ${revision} yet: ${cluster} is at revision ${now}.`,
+    nextStep: 'Find the revision in the list of changes.',
+    remedies: [{ kind: 'showChanges', cluster }],
+  });
+}
+
+function compacted(spans: Spans): FailureError {
+  return new FailureError({
+    kind: 'noSuchRevision',
+    message: `What the keys were before revision ${spans[0]?.[0]} was compacted away.`,
+    nextStep: 'Older values are only in backups.',
+    remedies: [{ kind: 'readRunbook', runbook: 'keys-deleted' }],
+  });
+}

@@ -1,0 +1,162 @@
+/**
+ * One step of an undo: a node says what is still to be written, and one guarded transaction writes it. The next step
+ * begins at the same key, and so reads it back. Hence a step can be repeated on another node, and a whole undo run again.
+ */
+import type { RequestOp } from '../../../../cluster-node/contract/etcd/rpc.ts';
+import { type InspectionAnswer, leaseIdOf } from '../../../../cluster-node/contract/inspection.ts';
+import { noUndoTallies, UNDO_GROUP } from '../../../../cluster-node/contract/key-changes.ts';
+import { joinedSpans, type Spans, spansText } from '../../../../cluster-node/contract/revision-spans.ts';
+import { keyCount } from '../../../contract/change-list.ts';
+import { fittingPageBytes } from '../../../contract/key-transfer.ts';
+import { keysLeft, type UndoPlan, type UndoProgress, type UndoStep } from '../../../contract/key-undo.ts';
+import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
+import type { EtcdClient } from '../../hosts/etcd/client.ts';
+import { FailureError, type FailureFacts, failureOf } from '../../state/failures/failure.ts';
+import { newId } from '../../state/store/ids.ts';
+import { askNodes } from './ask-nodes.ts';
+import { deletion, putting, unchangedSince } from './guarded-change.ts';
+import { cursorOf, rawOf, rawOfCursor } from './key-forms.ts';
+import type { DataParts } from './nodes-to-ask.ts';
+import { UNDO_KIND, withRawTallies } from './undo-preview.ts';
+
+type Answer = InspectionAnswer<'Undo'>;
+
+/** Holds a few thousand small keys, which then return at one revision. Later steps fit the line. */
+const FIRST_PAGE_BYTES = 384 * 1024;
+const AGAIN = 'run the same undo again. It writes only what is left.';
+
+export async function undoStep({ nodesFor, audit }: DataParts, step: UndoStep): Promise<UndoProgress> {
+  const { plan, why } = step;
+  // The list of changes then tells an undo from other writes.
+  const nodes = await nodesFor({ ...step, why: why ?? plan.title });
+  const before = step.before ?? beginning();
+  const about = { operationId: before.undoId, kind: UNDO_KIND, title: plan.title, cluster: nodes.cluster, why };
+  const noted = (progress: UndoProgress) =>
+    standing(plan, progress) +
+    (progress.revisions.length > 0 ? ` Its revisions: ${spansText(progress.revisions)}.` : '');
+  if (step.before === null) audit.progress(about, { result: 'unknown', outcome: noted(before) });
+  try {
+    const { value: after } = await askNodes({ ...nodes, mayChange: true }, (client) =>
+      advance(client, before, { plan, requestBytes: nodes.maxRequestBytes }),
+    );
+    audit.progress(about, { result: after.next === null ? 'succeeded' : 'unknown', outcome: noted(after) });
+    return { ...after, outcome: standing(plan, after) };
+  } catch (error) {
+    const { message, ...facts } = causeOf(error, nodes.cluster);
+    const failure = new FailureError({ ...facts, message: `${standing(plan, before)} ${message}` }, { cause: error });
+    const result = facts.kind === 'changeUnknown' ? 'unknown' : 'failed';
+    audit.progress(about, { result, outcome: `${noted(before)} ${message}`, failure: failure.failure });
+    throw failure;
+  }
+}
+
+function beginning(): UndoProgress {
+  const nothing = { tallies: noUndoTallies(), written: 0, revisions: [], undecided: [], wroteAt: null, outcome: '' };
+  return { ...nothing, undoId: newId('a'), next: '', pageBytes: FIRST_PAGE_BYTES };
+}
+
+async function advance(
+  client: EtcdClient,
+  before: UndoProgress,
+  { plan: { prefix, spans, seen }, requestBytes }: { plan: UndoPlan; requestBytes: number },
+): Promise<UndoProgress> {
+  if (spans.length === 0 || before.next === null) return { ...before, next: null };
+  const beganAtMs = performance.now();
+  const where = { prefix: rawOf(prefix), from: rawOfCursor(before.next), serializable: false };
+  const writing = { pageBytes: before.pageBytes, wroteAt: before.wroteAt };
+  const page = await client.inspect('Undo', { ...where, spans, seen, requestBytes, writing });
+  const { keys, wroteAt } = await write(client, page.writes);
+  const { own, undecided } = decide([...before.undecided, ...page.undoneAt]);
+  return {
+    ...before,
+    next: cursorOf(page.next),
+    tallies: withRawTallies(before.tallies, page.tallies),
+    written: before.written + keys,
+    revisions: joinedSpans([...before.revisions, ...own, ...(wroteAt === null ? [] : [spanOf(wroteAt)])]),
+    undecided,
+    wroteAt,
+    pageBytes: keys === 0 ? before.pageBytes : fittingPageBytes(page.bytes, performance.now() - beganAtMs),
+  };
+}
+
+const spanOf = (revision: number): Spans[number] => [revision, revision];
+
+/** A key that has changed keeps only its group from being written. The next step leaves it out. */
+async function write(client: EtcdClient, writes: Answer['writes']): Promise<{ keys: number; wroteAt: number | null }> {
+  const groups = Array.from({ length: Math.ceil(writes.length / UNDO_GROUP) }, (_, at) =>
+    writes.slice(at * UNDO_GROUP, (at + 1) * UNDO_GROUP),
+  );
+  const nothing = { keys: 0, wroteAt: null };
+  if (groups.length === 0) return nothing;
+  try {
+    const { header, responses } = await client.txn({ compare: [], success: groups.map(guarded), failure: [] });
+    const isWritten = responses.map(({ response }) => response?.$case === 'responseTxn' && response.value.succeeded);
+    const keys = groups.filter((_, at) => isWritten[at]).flat().length;
+    return keys === 0 ? nothing : { keys, wroteAt: Number(header?.revision) };
+  } catch (error) {
+    // A lease has ended just now. The next step leaves its keys out.
+    if (error instanceof EtcdCallError && error.refusal === 'leaseNotFound') return nothing;
+    throw error;
+  }
+}
+
+function guarded(group: Answer['writes']): RequestOp {
+  const writes = group.map((one) => ({ ...one, key: Buffer.from(one.key, 'latin1') }));
+  const compare = writes.map(({ key, modRevision }) => unchangedSince(key, modRevision));
+  const success = writes.map(({ key, value, lease }) =>
+    value === null
+      ? deletion(key)
+      : putting({ key, value: Buffer.from(value, 'base64'), lease: lease === null ? 0n : leaseIdOf(lease) }),
+  );
+  return { request: { $case: 'requestTxn', value: { compare, success, failure: [] } } };
+}
+
+/** A revision belongs to the undo if it did nothing else. That finds those of an earlier run, and of a lost answer. */
+function decide(found: Answer['undoneAt']): { own: Spans; undecided: Answer['undoneAt'] } {
+  const sums = new Map<number, Answer['undoneAt'][number]>();
+  for (const one of found) sums.set(one.revision, { ...one, keys: one.keys + (sums.get(one.revision)?.keys ?? 0) });
+  const all = [...sums.values()];
+  return {
+    own: all.filter(({ keys, of }) => keys === of).map(({ revision }) => spanOf(revision)),
+    undecided: all.filter(({ keys, of }) => keys < of),
+  };
+}
+
+function standing({ total }: UndoPlan, { next, written, tallies }: UndoProgress): string {
+  if (next !== null)
+    return `The undo has written ${Math.min(written, total).toLocaleString('en-US')} of ${keyCount(total)}.`;
+  const parts = [
+    [tallies.returns.count, 'brought back'],
+    [tallies.changes.count, 'changed back'],
+    [tallies.goes.count, 'deleted'],
+    [keysLeft(tallies), 'left alone'],
+  ] as const;
+  const said = parts.filter(([count]) => count > 0).map(([count, what]) => `${keyCount(count)} ${what}`);
+  return `The undo is complete: ${said.join(', ') || 'no key needed a write'}.`;
+}
+
+/** The causes' own messages say "Nothing was changed", which holds only for the last transaction. */
+function causeOf(error: unknown, cluster: string): FailureFacts {
+  const { kind, message, nextStep, remedies } = failureOf(error);
+  if (kind === 'noAnswer' || kind === 'changeUnknown') {
+    const open = kind === 'changeUnknown' ? ' One more transaction may have been made.' : '';
+    const said = `Then no majority of the nodes answered.${open}`;
+    return { kind, message: said, nextStep: `Once a majority works, ${AGAIN}`, remedies };
+  }
+  const refusal = error instanceof Error && error.cause instanceof EtcdCallError ? error.cause.refusal : null;
+  if (refusal === 'compacted')
+    return {
+      kind,
+      message: 'Then the history was compacted, and no longer has the earlier values of the rest.',
+      nextStep: 'They are only in backups now.',
+      remedies: [{ kind: 'readRunbook', runbook: 'keys-deleted' }],
+    };
+  if (refusal === 'noSpace')
+    return {
+      kind,
+      message: `Then ${cluster} had no more space: ${message}`,
+      nextStep: `Do not compact: that would drop the values that the undo needs. Raise the quota, or make the room that the status asks for. Then ${AGAIN}`,
+      remedies: [{ kind: 'raiseQuota', cluster }, ...(remedies ?? [])],
+    };
+  return { kind, message: `Then it failed: ${message}`, nextStep, remedies };
+}

@@ -1,0 +1,246 @@
+/** Undoing changes, against a real store behind its real API. */
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { NodeUnavailableError } from '../../../../cluster-node/api/port.ts';
+import type { UndoTallies } from '../../../../cluster-node/contract/key-changes.ts';
+import type { Spans } from '../../../../cluster-node/contract/revision-spans.ts';
+import { BEGAN_UNIX_MS, keyHistory } from '../../../../test/fixtures/key-history.ts';
+import { runUndo, type UndoPlan, type UndoProgress, type UndoQuestion } from '../../../contract/key-undo.ts';
+import { EtcdCallError } from '../../hosts/etcd/call-error.ts';
+import { EtcdClient } from '../../hosts/etcd/client.ts';
+
+const clusterId = 'c-aaaaaaaa';
+type Store = Awaited<ReturnType<typeof keyHistory>>;
+
+afterEach(() => vi.restoreAllMocks());
+
+function preview({ kv }: Store, what: number | Spans, more: Partial<UndoQuestion> = {}) {
+  const spans: Spans = typeof what === 'number' ? [[what, what]] : what;
+  return kv.previewUndo({ clusterId, prefix: '', seen: null, target: { kind: 'revisions', spans }, ...more });
+}
+
+/** `between` runs after each step. If it returns 'stop', the undo is interrupted. */
+async function run({ kv }: Store, plan: UndoPlan, between: () => unknown = () => {}): Promise<UndoProgress> {
+  const steps: UndoProgress[] = [];
+  for await (const step of runUndo((order) => kv.undo(order), { clusterId, plan, why: 'ticket 7' })) {
+    steps.push(step);
+    if (between() === 'stop') break;
+  }
+  return steps.at(-1) as UndoProgress;
+}
+
+const undo = async (store: Store, what: number | Spans) => run(store, (await preview(store, what)).plan);
+
+/** The keys of each fate that has any. */
+const keysOf = ({ tallies }: { tallies: UndoTallies }) =>
+  Object.fromEntries(Object.entries(tallies).flatMap(([fate, { keys }]) => (keys.length > 0 ? [[fate, keys]] : [])));
+
+/** Runs `meanwhile` between the first check of the keys and its transaction. */
+function beforeFirstWrite(meanwhile: () => unknown): void {
+  const spy = vi.spyOn(EtcdClient.prototype, 'txn').mockImplementationOnce(function (this: EtcdClient, request) {
+    meanwhile();
+    spy.mockRestore();
+    return this.txn(request);
+  });
+}
+
+async function deleted(count: number, options: Parameters<typeof keyHistory>[0] & { valueBytes?: number } = {}) {
+  const store = await keyHistory(options);
+  for (let at = 0; at < count; at++)
+    store.put(`c/${String(at).padStart(5, '0')}`, `${at}`.padEnd(options.valueBytes ?? 0));
+  const before = store.content();
+  return { store, before, revision: store.delPrefix('c/') };
+}
+
+describe('an undo of one revision', () => {
+  it('brings 3,000 keys back at one revision, keeps a later write, and is in the audit', async () => {
+    const { store, before, revision } = await deleted(3000, { valueBytes: 40 });
+    store.put('c/00007', 'later');
+    const shown = await preview(store, revision);
+    expect(shown).toMatchObject({
+      change: { deletes: 3000 },
+      tallies: { returns: { count: 2999 }, writtenSince: { count: 1, keys: ['c/00007'] } },
+    });
+    const { revisions, outcome } = await run(store, shown.plan);
+    expect(store.content()).toEqual({ ...before, 'c/00007': 'later' });
+    expect(revisions).toEqual([[revision + 2, revision + 2]]);
+    expect(outcome).toBe('The undo is complete: 2,999 keys brought back, 1 key left alone.');
+    expect(store.audit.at(-1)).toMatchObject({ kind: 'keysUndo', why: 'ticket 7', result: 'succeeded' });
+    expect((await preview(store, revision)).plan.total).toBe(0);
+  });
+
+  it('needs no stamps, and takes any bytes', async () => {
+    const store = await keyHistory({ isRecorded: false });
+    for (const key of ['\xff\x00', '\xff\xc3', '\xff\\']) store.put(key, '\x00\xfe');
+    const before = store.content();
+    await undo(store, store.delPrefix('\xff'));
+    expect(store.content()).toEqual(before);
+  });
+
+  it('brings back no lock and no key of a dead lease, and other keys with their lease', async () => {
+    const store = await keyHistory();
+    for (const lease of [26n, 27n]) store.grant(lease);
+    store.put('s/alive', 'v', 26n);
+    store.put('s/dead', 'v', 27n);
+    for (const key of ['s/lock/1a', 's/vote/26']) store.put(key, '', 26n);
+    const revision = store.delPrefix('s/');
+    store.revoke(27n);
+    expect(keysOf(await undo(store, revision))).toEqual({
+      returns: ['s/alive'],
+      deadLease: ['s/dead'],
+      lock: ['s/lock/1a', 's/vote/26'],
+    });
+    expect(store.content()).toEqual({ 's/alive': 'v@26' });
+  });
+
+  it('is refused for a revision that is compacted, or still to come', async () => {
+    const { store, revision } = await deleted(2);
+    store.compact(revision - 1);
+    expect((await preview(store, revision)).plan.total).toBe(2);
+    store.compact(revision);
+    for (const one of [revision, revision + 1])
+      await expect(preview(store, one)).rejects.toMatchObject({ failure: { kind: 'noSuchRevision' } });
+  });
+
+  it('writes the largest values that fit a request, and names the others', async () => {
+    const store = await keyHistory({ maxRequestBytes: 2 ** 20 });
+    store.grant(-1n);
+    for (const key of ['a', 'b']) store.put(`c/${key}`, 'x'.repeat(2 ** 20 - 70), -1n);
+    store.put('c/c', 'x'.repeat(2 ** 20 - 69));
+    expect(keysOf(await undo(store, store.delPrefix('c/')))).toEqual({ returns: ['c/a', 'c/b'], tooLarge: ['c/c'] });
+  });
+});
+
+it('takes a prefix back to a time, but takes no lock from its holder', async () => {
+  const store = await keyHistory();
+  for (const key of ['c/changed', 'c/deleted', 'c/back', 'c/untouched', 'other']) store.put(key, 'good');
+  store.clock.unixMs += 2000;
+  for (const key of ['c/changed', 'c/changed', 'c/back', 'c/new', 'other']) store.put(key, 'bad');
+  store.put('c/back', 'good');
+  store.del('c/deleted');
+  store.grant(5n);
+  store.put('c/lock/5', '', 5n);
+  const shown = await preview(store, [], { prefix: 'c/', target: { kind: 'since', atUnixMs: BEGAN_UNIX_MS + 1000 } });
+  const fates = {
+    returns: ['c/deleted'],
+    changes: ['c/changed'],
+    goes: ['c/new'],
+    same: ['c/back'],
+    lock: ['c/lock/5'],
+  };
+  expect(keysOf(shown)).toEqual(fates);
+  store.put('c/untouched', 'after the preview');
+  expect(keysOf(await run(store, shown.plan))).toEqual(fates);
+  expect(store.content()).toEqual({
+    'c/back': 'good',
+    'c/changed': 'good',
+    'c/deleted': 'good',
+    'c/lock/5': '@5',
+    'c/untouched': 'after the preview',
+    other: 'bad',
+  });
+});
+
+describe.each([
+  ['after the preview', (write: () => unknown) => void write()],
+  ['between the check and the transaction', beforeFirstWrite],
+])('a write %s', (_, when) => {
+  it('is kept, and so is a key that was created and deleted again', async () => {
+    const { store, before, revision } = await deleted(200);
+    const { plan } = await preview(store, revision);
+    when(() => {
+      store.put('c/00003', 'later');
+      store.put('c/00150', 'briefly');
+      store.del('c/00150');
+    });
+    const done = await run(store, plan);
+    const { 'c/00150': _gone, ...rest } = before;
+    expect(store.content()).toEqual({ ...rest, 'c/00003': 'later' });
+    expect(done.tallies).toMatchObject({ returns: { count: 198 }, writtenSince: { keys: ['c/00003', 'c/00150'] } });
+    await undo(store, done.revisions);
+    expect(store.content()).toEqual({ 'c/00003': 'later' });
+  });
+
+  it('that ends a lease keeps only its keys away', async () => {
+    const store = await keyHistory();
+    store.grant(5n);
+    store.put('c/leased', 'v', 5n);
+    store.put('c/plain');
+    const { plan } = await preview(store, store.delPrefix('c/'));
+    when(() => store.revoke(5n));
+    expect(keysOf(await run(store, plan))).toEqual({ returns: ['c/plain'], deadLease: ['c/leased'] });
+  });
+});
+
+describe('an undo of many transactions', () => {
+  const small = { maxRequestBytes: 65_536, valueBytes: 100 };
+
+  it('goes on after an interruption, and is undone whole although clients wrote in between', async () => {
+    const { store, before, revision } = await deleted(2000, { ...small, isRecorded: false });
+    const { plan } = await preview(store, revision);
+    const others: Record<string, string> = {};
+    const write = () => {
+      const key = `c/other-${store.node.machine.revision}`;
+      store.put(key, (others[key] = 'v'));
+    };
+    const { written } = await run(store, plan, () => 'stop');
+    expect(store.audit.at(-1)).toMatchObject({ result: 'unknown' });
+    write();
+    const again = await preview(store, revision, { seen: plan.seen });
+    expect(again).toMatchObject({
+      warnings: [],
+      tallies: { same: { count: written } },
+      plan: { total: 2000 - written },
+    });
+    const done = await run(store, again.plan, write);
+    expect([done.tallies.returns.count, done.revisions.length > 3]).toEqual([2000, true]);
+    expect(store.content()).toEqual({ ...before, ...others });
+    await undo(store, done.revisions);
+    expect(store.content()).toEqual(others);
+  });
+
+  it.each([
+    ['is not its own if it did more', false, (store: Store) => store.delPrefix('c/')],
+    ['is not its own if a client made it', true, (store: Store) => store.del('c/new')],
+  ])('a revision that did the same %s', async (_, isRecorded, write) => {
+    const store = await keyHistory({ isRecorded });
+    store.put('c/old');
+    const { plan } = await preview(store, store.put('c/new'));
+    write(store);
+    expect((await run(store, plan)).revisions).toEqual([]);
+  });
+
+  it('says how far it got when the history is compacted under it', async () => {
+    const { store, revision } = await deleted(2000, small);
+    const compact = () => {
+      store.compact(store.node.machine.revision);
+      while (store.node.machine.sweep(1000));
+    };
+    await expect(run(store, (await preview(store, revision)).plan, compact)).rejects.toMatchObject({
+      failure: {
+        kind: 'noSuchRevision',
+        message: expect.stringMatching(/written \d+ of 2,000 keys. Then the history/) as string,
+      },
+    });
+  });
+
+  it('advises no compaction when the quota is full', async () => {
+    const { store, revision } = await deleted(2);
+    vi.spyOn(EtcdClient.prototype, 'txn').mockRejectedValue(
+      new EtcdCallError('refused', 'full', { refusal: 'noSpace' }),
+    );
+    await expect(undo(store, revision)).rejects.toMatchObject({
+      failure: {
+        nextStep: expect.stringContaining('Do not compact') as string,
+        remedies: [{ kind: 'raiseQuota' }, {}],
+      },
+    });
+    expect(store.audit.at(-1)).toMatchObject({ result: 'failed' });
+  });
+
+  it('is unknown if a transaction gets no answer', async () => {
+    const { store, revision } = await deleted(2);
+    beforeFirstWrite(() => (store.node.failure = new NodeUnavailableError('timeout', true)));
+    await expect(undo(store, revision)).rejects.toMatchObject({ failure: { kind: 'changeUnknown' } });
+    expect(store.audit.at(-1)).toMatchObject({ result: 'unknown' });
+  });
+});
