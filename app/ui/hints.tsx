@@ -23,6 +23,8 @@ const hints: Readonly<Partial<Record<Remedy['kind'], Hint>>> = {
   abandonChange: ['“Abandon” is under', 'settings'],
   testAlerts: ['The receivers are under', 'alerts'],
   raiseQuota: ['The quota is under', 'settings'],
+  recordChanges: ['“Record changes” is under', 'settings'],
+  showChanges: ['“Changes” is under', 'data'],
   destroyCluster: ['“Destroy” is under', 'settings'],
   restoreInPlace: ['“Restore in place” is under', 'backups'],
   undoRestore: ['To go back, see “Data set aside” under', 'backups'],

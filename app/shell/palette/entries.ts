@@ -101,6 +101,7 @@ function ofCluster({ clusterId, name }: ClusterView, offers: readonly Offer[]): 
     members('replace', `Replace a node of ${name}`, 'dead broken failed host disk swap'),
     members('remove', `Remove a node from ${name}`, 'scale shrink decommission delete'),
     members('move', `Move a node of ${name} to another disk`, 'folder migrate'),
+    data('view=changes', 'Changes of keys', 'undo who when author missing mistake revert'),
     data('view=locks', 'Locks and elections', 'holder mutex unlock'),
     data('view=leases', 'Leases', 'ttl revoke sessions'),
     data('view=sizes', 'Sizes', 'largest prefixes space usage'),

@@ -1,10 +1,11 @@
-/** What a cluster stores: keys, their sizes, leases and locks. It is read from the whole cluster or from one node. */
+/** What a cluster stores: keys, their changes and sizes, leases and locks. It is read from the whole cluster or from one node. */
 import { Download, Upload } from 'lucide-react';
 import { useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { goToQuery, useRouteQuery } from '../../../route/router.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Segmented } from '../../../ui/segmented.tsx';
+import { ChangesView } from './changes/changes-view.tsx';
 import { ExportDialog } from './files/export-dialog.tsx';
 import { ImportDialog } from './files/import-dialog.tsx';
 import { KeysView, type ShownKeys } from './keys-view.tsx';
@@ -45,6 +46,7 @@ export function DataTab({ cluster }: { cluster: ClusterView }) {
         </Button>
       </div>
       {view === 'keys' && <KeysView {...source} onShown={onShown} />}
+      {view === 'changes' && <ChangesView {...source} />}
       {view === 'sizes' && <SizesView {...source} />}
       {view === 'leases' && <LeasesView {...source} />}
       {view === 'locks' && <LocksView {...source} />}

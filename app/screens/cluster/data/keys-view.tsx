@@ -16,6 +16,7 @@ import { KeyList, nameOf } from './key-list.tsx';
 import { KeysBar } from './keys-bar.tsx';
 import { type Source, SourceNotices } from './no-majority.tsx';
 import { Foot, NothingSelected, Panes } from './panes.tsx';
+import { linkToChanges } from './places.ts';
 import { readAgain } from './read-again.ts';
 import { isLatest } from './reading.ts';
 import { isSearch, type Keys, noSearch, type Search, useKeys } from './use-keys.ts';
@@ -98,7 +99,12 @@ export function KeysView({ onShown, ...source }: Source & { onShown: (shown: Sho
         onDelete={(seen) => setOpen({ kind: 'delete', target: { ...about, ...seen } })}
       />
     ) : (
-      <NothingSelected icon={KeyRound}>Select a key to see its value and its earlier versions.</NothingSelected>
+      <NothingSelected icon={KeyRound}>
+        Select a key to see its value and its earlier versions.
+        <a className="mt-2 block text-accent underline" href={linkToChanges(clusterId, asked)}>
+          Keys missing or wrong? See who changed them, and undo it.
+        </a>
+      </NothingSelected>
     );
   return (
     <>

@@ -3,6 +3,7 @@ import { formatRoute } from '../../../route/route.ts';
 
 export const dataViews = [
   { value: 'keys', label: 'Keys' },
+  { value: 'changes', label: 'Changes' },
   { value: 'sizes', label: 'Sizes' },
   { value: 'leases', label: 'Leases' },
   { value: 'locks', label: 'Locks and elections' },
@@ -15,6 +16,8 @@ export function viewIn(query: string): (typeof dataViews)[number]['value'] {
 
 export const linkToKey = (clusterId: string, key: string) =>
   formatRoute({ screen: 'cluster', clusterId, tab: 'data', key });
+export const linkToChanges = (clusterId: string, prefix = '') =>
+  `${linkToKey(clusterId, '')}?view=changes${prefix === '' ? '' : `&prefix=${encodeURIComponent(prefix)}`}`;
 export const linkToLease = (clusterId: string, lease: string) =>
   `${linkToKey(clusterId, '')}?view=leases&lease=${lease}`;
 export const linkToLock = (clusterId: string, name: string) =>

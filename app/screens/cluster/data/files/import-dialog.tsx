@@ -17,8 +17,8 @@ import { failureOf } from '../../../../state/failure.ts';
 import { CheckField } from '../../../../ui/check-field.tsx';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
 import { TextField } from '../../../../ui/field.tsx';
-import { formatCount, plural } from '../../../../words/format.ts';
-import { RowName } from '../panes.tsx';
+import { plural } from '../../../../words/format.ts';
+import { KeyGroups } from '../key-groups.tsx';
 import { readAgain } from '../read-again.ts';
 
 export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster & { onClose: () => void }) {
@@ -139,8 +139,6 @@ async function planOf(
   }
 }
 
-const SHOWN_KEYS = 6;
-
 /** The keys of a file by what the cluster has, with some examples. */
 function ImportPreview({ plan, overwrite }: { plan: ImportPlan; overwrite: boolean }) {
   const { tallies } = plan;
@@ -154,22 +152,5 @@ function ImportPreview({ plan, overwrite }: { plan: ImportPlan; overwrite: boole
     },
     { title: 'the same', effect: 'need no write', count: tallies.same, keys: [] },
   ];
-  return (
-    <div className="grid grid-cols-3 gap-3" data-testid="import-preview">
-      {groups.map(({ title, effect, count, keys }) => (
-        <div key={title} className="min-w-0 rounded-lg border border-line px-3 py-2">
-          <p>
-            <b className="text-lg">{formatCount(count)}</b> {title}
-          </p>
-          <p className="mb-1 text-xs text-dim">{effect}</p>
-          {keys.slice(0, SHOWN_KEYS).map((key) => (
-            <p key={key} className="flex">
-              <RowName text={key} />
-            </p>
-          ))}
-          {keys.length > SHOWN_KEYS && <p className="text-xs text-faint">and {formatCount(count - SHOWN_KEYS)} more</p>}
-        </div>
-      ))}
-    </div>
-  );
+  return <KeyGroups testId="import-preview" groups={groups} />;
 }

@@ -1,10 +1,12 @@
 import { GitCompareArrows } from 'lucide-react';
 import type { KeyVersion } from '../../../../../cluster-node/contract/inspection.ts';
+import type { Stamp } from '../../../../../cluster-node/contract/stamp.ts';
 import { formatBytes } from '../../../../../cluster-node/contract/wording.ts';
+import { byText, NOT_RECORDED, whyText } from '../../../../../electron/contract/change-list.ts';
 import { Button } from '../../../../ui/button.tsx';
 import { cn } from '../../../../ui/class-names.ts';
 import { ScrollRegion } from '../../../../ui/scroll-region.tsx';
-import { formatCount } from '../../../../words/format.ts';
+import { formatClock, formatCount, formatDate } from '../../../../words/format.ts';
 
 /** The versions of a key, newest first. One is shown, and any other can be compared with it. */
 export function VersionList(props: {
@@ -20,7 +22,7 @@ export function VersionList(props: {
   const { versions, shown, compared, hasMore, onMore } = props;
   const isCompacted = !hasMore && versions.at(-1)?.version !== 1;
   return (
-    <div className="flex min-h-0 w-44 flex-col gap-2 min-[1600px]:w-56">
+    <div className="flex min-h-0 w-52 flex-col gap-2 min-[1600px]:w-72">
       <h3 className="flex h-7 shrink-0 items-center text-xs font-semibold text-dim">History</h3>
       <ScrollRegion label="History of the key" className="min-h-0 overflow-y-auto -outline-offset-2">
         <ol className="grid gap-0.5" data-testid="key-versions">
@@ -28,13 +30,16 @@ export function VersionList(props: {
             <li
               key={one.revision}
               className={cn(
-                'flex items-center rounded-md [contain-intrinsic-size:auto_38px] [content-visibility:auto]',
+                'flex items-center rounded-md [contain-intrinsic-size:auto_68px] [content-visibility:auto]',
                 one === shown && 'bg-accentwash ring-1 ring-accent ring-inset',
                 one === compared && 'bg-raise ring-1 ring-edge ring-inset',
               )}
             >
               {one.version === 0 ? (
-                <p className="px-2 py-1 text-xs text-faint">deleted at revision {formatCount(one.revision)}</p>
+                <p className="min-w-0 px-2 py-1 text-xs text-faint">
+                  deleted at revision {formatCount(one.revision)}
+                  <Made stamp={one.stamp} />
+                </p>
               ) : (
                 <button
                   type="button"
@@ -46,6 +51,7 @@ export function VersionList(props: {
                   <span className="block truncate text-2xs text-dim">
                     version {formatCount(one.version)} · {formatBytes(one.valueBytes)}
                   </span>
+                  <Made stamp={one.stamp} />
                 </button>
               )}
               {one.version > 0 && one !== shown && (
@@ -74,5 +80,22 @@ export function VersionList(props: {
         {isCompacted && <p className="px-2 py-1 text-xs text-faint">Older ones were compacted.</p>}
       </ScrollRegion>
     </div>
+  );
+}
+
+/** When a version was made, by whom, and why. */
+function Made({ stamp }: { stamp: Stamp | null }) {
+  if (stamp === null) return <span className="block text-2xs text-faint">time and author {NOT_RECORDED}</span>;
+  const why = whyText(stamp);
+  return (
+    <span className="block text-2xs text-dim [overflow-wrap:anywhere]">
+      {formatDate(stamp.atUnixMs)} {formatClock(stamp.atUnixMs)}
+      <span className="block">{byText(stamp)}</span>
+      {why !== '' && (
+        <q className="line-clamp-2" title={why}>
+          {why}
+        </q>
+      )}
+    </span>
   );
 }

@@ -1,0 +1,83 @@
+/** Puts and deletes over time. Each has its own scale, so that a deletion shows beside many puts. Dragging selects a period. */
+import { useMemo } from 'react';
+import type { Bucket } from '../../../../../cluster-node/contract/key-changes.ts';
+import { formatDuration } from '../../../../../cluster-node/contract/wording.ts';
+import type { Period } from '../../../../../electron/contract/period.ts';
+import { RecordingContext } from '../../../../charts/chart-context.ts';
+import { Crosshair } from '../../../../charts/crosshair.tsx';
+import { placeOf } from '../../../../charts/time-axis.ts';
+import { TimeAxis } from '../../../../charts/time-axis-row.tsx';
+import { rowsOf } from '../../../../live/rows.ts';
+import { cn } from '../../../../ui/class-names.ts';
+import { formatCompact, plural } from '../../../../words/format.ts';
+
+const MOST_BARS = 120;
+const ROUND_SECONDS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600];
+
+/** The round length of time that one bar stands for. */
+export function bucketMsOf({ fromUnixMs, toUnixMs }: Period): number {
+  const least = (toUnixMs - fromUnixMs) / 1000 / MOST_BARS;
+  return 1000 * (ROUND_SECONDS.find((seconds) => seconds >= least) ?? Math.ceil(least / 3600) * 3600);
+}
+
+const lanes = [
+  { name: 'puts', label: 'Puts', look: 'bg-accent' },
+  { name: 'deletes', label: 'Deletes', look: 'bg-bad' },
+] as const;
+
+/** `buckets` null: not loaded yet. */
+export function ActivityChart({ period, buckets }: { period: Period; buckets: readonly Bucket[] | null }) {
+  const { fromUnixMs, toUnixMs } = period;
+  const axis = useMemo(
+    () => ({ fromUnixMs, toUnixMs, rows: rowsOf({ atUnixMs: [fromUnixMs], series: {} }), notice: null }),
+    [fromUnixMs, toUnixMs],
+  );
+  const bucketMs = bucketMsOf(period);
+  const total = (name: 'puts' | 'deletes') => (buckets ?? []).reduce((sum, one) => sum + one[name], 0);
+  const said = `${plural(total('puts'), 'key')} put and ${plural(total('deletes'), 'key')} deleted`;
+  const valuesAt = (at: number) => {
+    const { puts = 0, deletes = 0 } = buckets?.find(({ atUnixMs }) => at >= atUnixMs && at < atUnixMs + bucketMs) ?? {};
+    return `${plural(puts, 'put')} and ${plural(deletes, 'delete')} in ${formatDuration(bucketMs)}`;
+  };
+  return (
+    <RecordingContext value={axis}>
+      <figure
+        aria-label={`Puts and deletes over time. ${buckets === null ? 'Loading' : said}.`}
+        className="shrink-0 border-b border-line pt-3 pr-4 pb-6 pl-32"
+        data-testid="changes-chart"
+      >
+        <div aria-hidden className="relative grid gap-1.5">
+          {lanes.map(({ name, label, look }) => {
+            const top = Math.max(0, ...(buckets ?? []).map((one) => one[name]));
+            return (
+              <div key={name} className="relative h-9 border-b border-line">
+                <p className="absolute right-full bottom-0 w-28 text-2xs text-faint">
+                  <b className="block text-xs font-semibold text-text">{label}</b>
+                  {buckets === null
+                    ? '…'
+                    : top === 0
+                      ? 'none'
+                      : `up to ${formatCompact(top)} in ${formatDuration(bucketMs)}`}
+                </p>
+                {buckets
+                  ?.filter((one) => one[name] > 0)
+                  .map(({ atUnixMs, [name]: count }) => (
+                    <span
+                      key={atUnixMs}
+                      className={cn('absolute bottom-0 min-h-0.5 min-w-1 rounded-t-xs border-r border-panel', look)}
+                      style={{
+                        ...placeOf({ fromUnixMs: atUnixMs, toUnixMs: atUnixMs + bucketMs }, axis),
+                        height: `${(100 * count) / top}%`,
+                      }}
+                    />
+                  ))}
+              </div>
+            );
+          })}
+          {buckets !== null && <Crosshair renderValues={valuesAt} />}
+          <TimeAxis className="absolute inset-x-0 top-full mt-1" />
+        </div>
+      </figure>
+    </RecordingContext>
+  );
+}

@@ -1,0 +1,83 @@
+/** Selects which changes are shown: prefix, author, period and kind. */
+import { Undo2 } from 'lucide-react';
+import { useState } from 'react';
+import type { ChangeFilter } from '../../../../../cluster-node/contract/key-changes.ts';
+import { addressWith, goToQuery } from '../../../../route/router.ts';
+import { Button } from '../../../../ui/button.tsx';
+import { CheckField } from '../../../../ui/check-field.tsx';
+import { TextField } from '../../../../ui/field.tsx';
+import { keyProblem } from '../key-problem.ts';
+import { timeText, typedTime } from './filter.ts';
+
+export function ChangesBar({ filter, ...props }: { filter: ChangeFilter; mayUndo: boolean; onUndo: () => void }) {
+  const [prefix, by] = [useTyped('prefix', filter.prefix), useTyped('by', filter.by)];
+  return (
+    <div className="flex items-start gap-3">
+      <TextField
+        type="search"
+        data-filter
+        label="Keys that start with"
+        placeholder="all keys; press / to filter"
+        className="flex-1 [&>input]:font-mono"
+        problem={keyProblem(prefix.value)}
+        {...prefix}
+      />
+      <TextField type="search" label="By" placeholder="user or address" maxLength={500} className="w-36" {...by} />
+      <TimeField name="from" label="From" placeholder="14:02, or 15m ago" unixMs={filter.fromUnixMs} />
+      <TimeField name="to" label="To" placeholder="now" unixMs={filter.toUnixMs} />
+      <div className="shrink-0 pt-[26px]">
+        <CheckField
+          label="Only deletions"
+          checked={filter.onlyDeletions}
+          onChange={(isOn) => goToQuery({ deletions: isOn ? '1' : null })}
+        />
+      </div>
+      <Button needsEngine className="mt-[19px]" disabled={!props.mayUndo} onClick={props.onUndo}>
+        <Undo2 aria-hidden className="size-4" /> Undo to a time…
+      </Button>
+    </div>
+  );
+}
+
+/** A field whose text is in the address. That follows a moment later, so the field keeps its own text while it has the focus. */
+function useTyped(name: string, value: string) {
+  const [typed, setTyped] = useState<string | null>(null);
+  return {
+    value: typed ?? value,
+    onBlur: () => setTyped(null),
+    onChange: ({ target }: { target: { value: string } }) => {
+      setTyped(target.value);
+      location.replace(addressWith({ [name]: target.value || null }));
+    },
+  };
+}
+
+/** It is read on Enter, or when it loses the focus. */
+function TimeField(props: { name: 'from' | 'to'; label: string; placeholder: string; unixMs: number | null }) {
+  const [typed, setTyped] = useState<string | null>(null);
+  const [problem, setProblem] = useState<string | null>(null);
+  const read = () => {
+    if (typed === null) return;
+    const time = typed.trim() === '' ? null : typedTime(typed);
+    if (time !== null && typeof time !== 'number') return setProblem(time.message);
+    // The list shows seconds, and an end that is copied from a row includes that row.
+    const moment = time !== null && props.name === 'to' && time % 1000 === 0 ? time + 999 : time;
+    goToQuery({ [props.name]: moment === null ? null : new Date(moment).toISOString() });
+    setTyped(null);
+  };
+  return (
+    <TextField
+      label={props.label}
+      placeholder={props.placeholder}
+      className="w-40"
+      problem={problem}
+      value={typed ?? (props.unixMs === null ? '' : timeText(props.unixMs))}
+      onChange={({ target }) => {
+        setTyped(target.value);
+        setProblem(null);
+      }}
+      onBlur={read}
+      onKeyDown={({ key }) => key === 'Enter' && read()}
+    />
+  );
+}

@@ -1,0 +1,182 @@
+/** Who changed which keys and when, newest first, with a way to take each change back. */
+import { useInfiniteQuery, useQuery } from '@tanstack/react-query';
+import { Info, RotateCw, Trash2, Undo2 } from 'lucide-react';
+import { useState } from 'react';
+import type { ChangeFilter } from '../../../../../cluster-node/contract/key-changes.ts';
+import type { ChangeList } from '../../../../../electron/contract/change-list.ts';
+import type { ClusterView } from '../../../../../electron/contract/model.ts';
+import type { Period } from '../../../../../electron/contract/period.ts';
+import { openClusterDialog } from '../../../../actions/requests.ts';
+import { goToQuery, useRouteQuery } from '../../../../route/router.ts';
+import { calls } from '../../../../state/calls.ts';
+import { engineTime } from '../../../../state/clock.ts';
+import { Busy } from '../../../../ui/busy.tsx';
+import { Button } from '../../../../ui/button.tsx';
+import { FailureNote } from '../../../../ui/failure-note.tsx';
+import { Ago } from '../../../../ui/figures.tsx';
+import { IconAction } from '../../../../ui/icon-action.tsx';
+import { ScrollRegion } from '../../../../ui/scroll-region.tsx';
+import { formatCount, plural } from '../../../../words/format.ts';
+import { keyProblem } from '../key-problem.ts';
+import { type Source, SourceNotices } from '../no-majority.tsx';
+import { Foot } from '../panes.tsx';
+import { readAgain } from '../read-again.ts';
+import { useSettled } from '../use-settled.ts';
+import { ActivityChart, bucketMsOf } from './activity-chart.tsx';
+import { ChangeSentence, ChangeTable } from './change-table.tsx';
+import { ChangesBar } from './changes-bar.tsx';
+import { filterIn, isFiltered, noFilter, timeText } from './filter.ts';
+import { UndoDialog, type Undoing } from './undo-dialog.tsx';
+
+const PAGE = 100;
+/** Beyond this many pages, the table would make the window slow. */
+const MOST_PAGES = 10;
+/** A deletion of so many keys is named above the list, where later changes cannot bury it. */
+const MANY_KEYS = 10;
+const LEAST_AXIS_MS = 60_000;
+
+export function ChangesView(source: Source) {
+  const { cluster, asKnownBy } = source;
+  const { clusterId } = cluster;
+  const query = useRouteQuery();
+  const filter = filterIn(useSettled(query, 200));
+  const asked = { clusterId, asKnownBy, ...filter };
+  const list = useInfiniteQuery(
+    calls.kv.changes.infiniteOptions({
+      input: (upTo: number | null) => ({ ...asked, upTo, limit: PAGE }),
+      initialPageParam: null,
+      getNextPageParam: ({ next }) => next,
+      enabled: keyProblem(filter.prefix) === null,
+    }),
+  );
+  const pages = list.data?.pages ?? [];
+  const [first] = pages;
+  const changes = pages.flatMap((page) => page.changes);
+  const [readAt, setReadAt] = useState<{ of: ChangeList; unixMs: number } | null>(null);
+  if (first !== undefined && readAt?.of !== first) setReadAt({ of: first, unixMs: engineTime(list.dataUpdatedAt) });
+  const period = first && readAt && periodOf(filter, { first, nowUnixMs: readAt.unixMs });
+  const activity = useQuery(
+    calls.kv.activity.queryOptions({
+      input: { ...asked, bucketMs: period ? bucketMsOf(period) : LEAST_AXIS_MS },
+      enabled: changes.length > 0,
+    }),
+  );
+  const largest = changes.length > 0 ? activity.data?.largest : null;
+  const [undoing, setUndoing] = useState<Undoing | null>(null);
+  const { prefix } = filter;
+  const undo = asKnownBy === null ? (revision: number) => setUndoing({ prefix, spans: [[revision, revision]] }) : null;
+  return (
+    <>
+      <ChangesBar
+        filter={filterIn(query)}
+        mayUndo={undo !== null}
+        onUndo={() => setUndoing({ prefix, sinceUnixMs: filter.fromUnixMs })}
+      />
+      <div className="surface flex min-h-0 flex-1 flex-col overflow-hidden" data-testid="key-changes">
+        <SourceNotices {...source} error={list.error} onAgain={readAgain} />
+        <NotRecording cluster={cluster} />
+        {period && changes.length > 0 && activity.error === null && (
+          <ActivityChart period={period} buckets={activity.data?.buckets ?? null} />
+        )}
+        {list.error === null && <FailureNote failure={activity.error} className="m-3" />}
+        {largest && largest.deletes >= MANY_KEYS && (
+          <div className="flex items-center gap-2 border-b border-line px-3.5 py-2" data-testid="largest-deletion">
+            <Trash2 aria-hidden className="size-4 shrink-0 text-bad" />
+            <p className="min-w-0 flex-1">
+              <span className="text-dim">Largest deletion:</span> <ChangeSentence change={largest} />
+            </p>
+            <Button needsEngine size="sm" look="primary" disabled={!undo} onClick={() => undo?.(largest.revision)}>
+              <Undo2 aria-hidden className="size-3.5" /> Undo…
+            </Button>
+          </div>
+        )}
+        {list.isLoading && <Busy className="p-4">Reading the changes…</Busy>}
+        {first !== undefined && (
+          <ScrollRegion label="Changes" className="min-h-0 overflow-y-auto px-3.5 -outline-offset-2">
+            {changes.length > 0 && <ChangeTable {...{ clusterId, changes }} onUndo={undo} />}
+            <div className="flex items-center gap-3 py-3 text-dim">
+              {!list.hasNextPage && endText(pages, filter)}
+              {list.hasNextPage && pages.length >= MOST_PAGES && 'For older changes, use the filters.'}
+              {list.hasNextPage && pages.length < MOST_PAGES && (
+                <Button needsEngine size="sm" disabled={list.isFetching} onClick={() => void list.fetchNextPage()}>
+                  Older changes
+                </Button>
+              )}
+            </div>
+          </ScrollRegion>
+        )}
+        {first !== undefined && (
+          <Foot>
+            <span className="whitespace-nowrap text-dim">
+              {list.hasNextPage && 'The newest '}
+              {plural(changes.length, 'change')}
+            </span>
+            {isFiltered(filter) && (
+              <Button look="ghost" size="sm" onClick={() => goToQuery(noFilter)}>
+                Clear the filters
+              </Button>
+            )}
+            <span className="ml-auto truncate">
+              revision {formatCount(first.revision)}, {readAt && <Ago at={readAt.unixMs} />}
+            </span>
+            <IconAction label="Read again" needsEngine disabled={list.isFetching} onClick={readAgain}>
+              <RotateCw aria-hidden className="size-3.5" />
+            </IconAction>
+          </Foot>
+        )}
+      </div>
+      {undoing !== null && (
+        <UndoDialog
+          key={JSON.stringify(undoing)}
+          cluster={{ clusterId, clusterName: cluster.name }}
+          undoing={undoing}
+          onOther={setUndoing}
+          onClose={() => setUndoing(null)}
+        />
+      )}
+    </>
+  );
+}
+
+/** The chart's axis: the filter's period, or else the whole history. null: no change has a time. */
+function periodOf(filter: ChangeFilter, { first, nowUnixMs }: { first: ChangeList; nowUnixMs: number }): Period | null {
+  const newestUnixMs = first.changes[0]?.stamp?.atUnixMs;
+  const fromUnixMs = filter.fromUnixMs ?? first.oldest.atUnixMs ?? first.recordedFromUnixMs;
+  if (newestUnixMs === undefined || fromUnixMs === null) return null;
+  const toUnixMs = filter.toUnixMs ?? Math.max(nowUnixMs, newestUnixMs) + 1000;
+  return { fromUnixMs: filter.fromUnixMs ?? Math.min(fromUnixMs, toUnixMs - LEAST_AXIS_MS), toUnixMs };
+}
+
+/** Why the list ends here. */
+function endText(pages: readonly ChangeList[], filter: ChangeFilter): string {
+  const { oldest } = pages.at(-1) as ChangeList;
+  const time = oldest.atUnixMs === null ? '' : `, ${timeText(oldest.atUnixMs)}`;
+  return [
+    pages.every(({ changes }) => changes.length === 0) &&
+      `No ${isFiltered(filter) ? 'such ' : ''}change is in the history.`,
+    pages.some(({ hasUnrecorded }) => hasUnrecorded) && 'Changes without a recorded time and author are left out.',
+    oldest.isCompacted &&
+      (filter.fromUnixMs ?? 0) < (oldest.atUnixMs ?? Infinity) &&
+      `The history begins at revision ${formatCount(oldest.revision)}${time}. What was compacted is only in backups.`,
+  ]
+    .filter(Boolean)
+    .join(' ');
+}
+
+function NotRecording({ cluster }: { cluster: ClusterView }) {
+  const { clusterId, lastApplied: applied = cluster } = cluster;
+  if (applied.settings?.recordChanges === true) return null;
+  const isPending = cluster.settings?.recordChanges === true;
+  return (
+    <div className="flex items-center gap-2 border-b border-line bg-accentwash px-3.5 py-2" data-testid="not-recording">
+      <Info aria-hidden className="size-4 shrink-0 text-accent" />
+      <p className="min-w-0 flex-1">
+        {cluster.name} does not record the time and author of changes. They can still be listed and undone.{' '}
+        {isPending ? 'The setting “Record changes” waits for an apply.' : 'The setting is “Record changes”.'}
+      </p>
+      <Button needsEngine size="sm" onClick={() => openClusterDialog(isPending ? 'apply' : 'settings', clusterId)}>
+        {isPending ? 'Review the plan…' : 'Change the setting…'}
+      </Button>
+    </div>
+  );
+}

@@ -1,0 +1,31 @@
+/** Which changes are listed. It is kept in the address, with the period in the form that all charts use. */
+import type { ChangeFilter } from '../../../../../cluster-node/contract/key-changes.ts';
+import { readTime } from '../../../../../electron/contract/times.ts';
+import { engineNow } from '../../../../state/clock.ts';
+import { timeZone } from '../../../../state/preferences.ts';
+import { formatClock, formatDate } from '../../../../words/format.ts';
+
+export const noFilter = { prefix: null, by: null, from: null, to: null, deletions: null };
+
+export function filterIn(query: string): ChangeFilter {
+  const given = new URLSearchParams(query);
+  const time = (name: string) => Date.parse(given.get(name) ?? '') || null;
+  return {
+    prefix: given.get('prefix') ?? '',
+    by: given.get('by') ?? '',
+    fromUnixMs: time('from'),
+    toUnixMs: time('to'),
+    onlyDeletions: given.has('deletions'),
+  };
+}
+
+export function isFiltered({ prefix, by, fromUnixMs, toUnixMs, onlyDeletions }: ChangeFilter): boolean {
+  return prefix !== '' || by !== '' || fromUnixMs !== null || toUnixMs !== null || onlyDeletions;
+}
+
+/** In a form that `typedTime` reads. */
+export const timeText = (unixMs: number): string => `${formatDate(unixMs)} ${formatClock(unixMs)}`;
+
+export function typedTime(text: string): ReturnType<typeof readTime> {
+  return readTime(text, { nowUnixMs: engineNow(), timeZone: timeZone.store.get() === 'utc' ? 'UTC' : undefined });
+}

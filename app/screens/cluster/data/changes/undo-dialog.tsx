@@ -1,0 +1,210 @@
+/** Takes back some revisions, or all changes of a prefix since a time. It says where it stands when it is stopped. */
+import { useEffect, useRef, useState } from 'react';
+import { type UndoTallies, writtenFates } from '../../../../../cluster-node/contract/key-changes.ts';
+import type { Spans } from '../../../../../cluster-node/contract/revision-spans.ts';
+import {
+  keysLeft,
+  leftAlone,
+  runUndo,
+  type UndoPlan,
+  type UndoPreview,
+  type UndoProgress,
+  type UndoQuestion,
+} from '../../../../../electron/contract/key-undo.ts';
+import type { Failure } from '../../../../../electron/contract/model.ts';
+import { type ChangedCluster, ChangeDialog } from '../../../../actions/change-dialog.tsx';
+import { calls } from '../../../../state/calls.ts';
+import { failureOf } from '../../../../state/failure.ts';
+import { FailureNote } from '../../../../ui/failure-note.tsx';
+import { TextField, useField } from '../../../../ui/field.tsx';
+import { Sentences } from '../../../../ui/sentences.tsx';
+import { plural } from '../../../../words/format.ts';
+import { KeyGroups } from '../key-groups.tsx';
+import { keyProblem } from '../key-problem.ts';
+import { readAgain } from '../read-again.ts';
+import { ChangeSentence } from './change-table.tsx';
+import { timeText, typedTime } from './filter.ts';
+
+/** `sinceUnixMs` null: the operator has yet to type a time. */
+export type Undoing = { readonly prefix: string } & (
+  | { readonly spans: Spans }
+  | { readonly sinceUnixMs: number | null }
+);
+
+interface Ended {
+  readonly plan: UndoPlan;
+  readonly last: UndoProgress | null;
+  readonly failure: Failure | null;
+}
+
+export function UndoDialog(props: {
+  cluster: ChangedCluster;
+  undoing: Undoing;
+  onOther: (undoing: Undoing) => void;
+  onClose: () => void;
+}) {
+  const { cluster, undoing } = props;
+  const { clusterId } = cluster;
+  const { question, form } = useQuestion(undoing);
+  /** Set to go on with an undo that was stopped. */
+  const [seen, setSeen] = useState<number | null>(null);
+  const [standing, setStanding] = useState<Ended | null>(null);
+  const isStopped = useRef(false);
+  useEffect(() => () => void (isStopped.current = true), []);
+  /** Resolves also after a failure, because the keys before it are written. */
+  const write = async (plan: UndoPlan, why: string | null): Promise<Ended> => {
+    isStopped.current = false;
+    setStanding(null);
+    let last: UndoProgress | null = null;
+    try {
+      for await (last of runUndo((step) => calls.kv.undo.call(step), { clusterId, plan, why })) {
+        setStanding({ plan, last, failure: null });
+        if (isStopped.current) break;
+      }
+      return { plan, last, failure: null };
+    } catch (error) {
+      return { plan, last, failure: failureOf(error) };
+    } finally {
+      readAgain();
+    }
+  };
+  return (
+    <ChangeDialog
+      size="lg"
+      cluster={cluster}
+      onClose={props.onClose}
+      title={form === null ? 'Undo' : 'Undo all changes since a time'}
+      verb="Undo"
+      note="These are new writes, and can be undone too. Later writes are kept."
+      testId="undo-run"
+      asksWhy
+      order={question && { clusterId, ...question, seen }}
+      preview={{
+        ask: (order, options) => calls.kv.previewUndo.call(order, options),
+        busy: 'Comparing the keys with their history…',
+        ...(form !== null && { follows: 'typing' }),
+        terms: ({ title, plan, tallies }) => ({
+          ...(form === null && { title }),
+          verb: verbOf(plan, tallies),
+          look: tallies.returns.count === plan.total ? 'primary' : 'dangerSolid',
+          mayRun: plan.total > 0,
+        }),
+        render: (preview) => <Preview preview={preview} />,
+      }}
+      run={(_, { shown, why }) => write(shown.plan, why)}
+      progress={<Standing ended={standing} />}
+      onStop={() => (isStopped.current = true)}
+      renderResult={(ended) => <Standing ended={ended} />}
+      resultButtons={({ plan, last }, { startOver }) => [
+        last !== null &&
+          last.revisions.length > 0 && {
+            label: 'Take this undo back…',
+            isAside: true,
+            onClick: () => props.onOther({ prefix: '', spans: last.revisions }),
+          },
+        last?.next !== null && {
+          label: 'Show what is left',
+          look: 'primary',
+          onClick: () => {
+            setSeen(plan.seen);
+            startOver();
+          },
+        },
+      ]}
+    >
+      {seen === null && form}
+    </ChangeDialog>
+  );
+}
+
+/** `form` null: there is nothing to ask. `question` null: a field is missing or wrong. */
+function useQuestion(undoing: Undoing) {
+  const prefix = useField(undoing.prefix);
+  // A time is read once, when it is typed, so that "10m" does not move.
+  const [{ text, time }, setTime] = useState<{ text: string; time: ReturnType<typeof typedTime> | null }>(() => {
+    const since = 'spans' in undoing ? null : undoing.sinceUnixMs;
+    return { text: since === null ? '' : timeText(since), time: since };
+  });
+  const asked = (target: UndoQuestion['target']) => ({ prefix: prefix.value, target });
+  if ('spans' in undoing) return { question: asked({ kind: 'revisions', spans: undoing.spans }), form: null };
+  const problem = keyProblem(prefix.value);
+  const form = (
+    <div className="grid grid-cols-2 gap-3">
+      <TextField
+        label="Keys that start with"
+        placeholder="all keys"
+        className="[&>input]:font-mono"
+        problem={problem}
+        {...prefix}
+      />
+      <TextField
+        label="Back to"
+        placeholder="14:02, or 15m ago"
+        hint={typeof time === 'number' ? timeText(time) : undefined}
+        problem={typeof time === 'number' ? null : time?.message}
+        value={text}
+        onChange={({ target: { value } }) => setTime({ text: value, time: value.trim() ? typedTime(value) : null })}
+      />
+    </div>
+  );
+  return {
+    question: typeof time === 'number' && problem === null ? asked({ kind: 'since', atUnixMs: time }) : null,
+    form,
+  };
+}
+
+function verbOf({ total }: UndoPlan, tallies: UndoTallies): string {
+  if (total === 0) return 'Undo';
+  return `${tallies.returns.count === total ? 'Bring back' : tallies.goes.count === total ? 'Delete' : 'Write'} ${plural(total, 'key')}`;
+}
+
+const groups = {
+  returns: { title: 'to bring back', effect: 'were deleted' },
+  changes: { title: 'to change', effect: 'get their earlier value' },
+  goes: { title: 'to delete', effect: 'did not exist before' },
+};
+
+function Preview({ preview: { change, tallies, warnings, plan } }: { preview: UndoPreview }) {
+  const same = tallies.same.count;
+  return (
+    <>
+      {change && (
+        <p>
+          <ChangeSentence change={change} />
+        </p>
+      )}
+      <KeyGroups testId="undo-preview" groups={writtenFates.map((fate) => ({ ...groups[fate], ...tallies[fate] }))} />
+      {same > 0 && (
+        <p className="text-dim">
+          {plural(same, 'key')} {same === 1 ? 'is' : 'are'} as before already.
+        </p>
+      )}
+      {plan.total + same + keysLeft(tallies) === 0 && <p className="text-dim">No such key was changed.</p>}
+      <Sentences tone="warning" items={warnings} />
+    </>
+  );
+}
+
+function Standing({ ended }: { ended: Ended | null }) {
+  const { plan, last = null, failure = null } = ended ?? {};
+  const isComplete = last?.next === null;
+  return (
+    <>
+      <progress
+        aria-label="Keys written"
+        className="h-2 w-full accent-accent"
+        max={plan?.total}
+        value={isComplete ? plan?.total : (last?.written ?? 0)}
+      />
+      {/* The engine's own failures say how far the undo got. */}
+      {(failure === null || (failure.kind === 'engine' && last !== null)) && (
+        <output data-testid="undo-standing">
+          {last?.outcome ?? 'Writing…'}
+          {failure && ' More keys may have been written since.'}
+        </output>
+      )}
+      {isComplete && <Sentences tone="warning" items={leftAlone(last.tallies)} />}
+      <FailureNote failure={failure} />
+    </>
+  );
+}
