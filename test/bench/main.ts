@@ -11,6 +11,7 @@
  *   changes    whether create, failover, restore and recover keep every write, also when they are killed
  *   far        whether every job works over a thin line, on busy hosts and with a large store
  *   large-store  a backup, a snapshot for etcdctl and a first page of 2 million keys, beside etcd
+ *   history    the first page of changes among a million, and an undo of 100,000 keys
  *   backups    what a scheduled backup of 500 MB costs clients and the node
  *   large-backup  a backup of 6 GiB goes from one node to SeaweedFS and back; the memory of the sender
  *   site-lost  encrypted backups go to SeaweedFS, all hosts and the console are lost, and a new console restores
@@ -59,6 +60,7 @@ const suites: Readonly<Record<string, Suite>> = {
   changes: { load: async () => (await import('./changes/suite.ts')).benchChanges, file: 'changes/suite.ts' },
   far: { load: async () => (await import('./far/suite.ts')).benchFar, file: 'far/suite.ts' },
   'large-store': { load: async () => (await import('./large-store.ts')).benchLargeStore, file: 'large-store.ts' },
+  history: { load: async () => (await import('./history.ts')).benchHistory, file: 'history.ts' },
   backups: { load: async () => (await import('./backups/cost.ts')).benchBackups, file: 'backups/cost.ts' },
   'large-backup': { load: async () => (await import('./backups/large.ts')).benchLargeBackup, file: 'backups/large.ts' },
   'site-lost': {

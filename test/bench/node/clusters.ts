@@ -71,7 +71,7 @@ interface ClusterOptions {
 /** Rejects when the data would not be on a disk. */
 export async function startSynodCluster(
   size = SIZE,
-  { mountDisk, hasClientTls, bundle }: ClusterOptions & { readonly bundle?: string } = {},
+  { mountDisk, hasClientTls, bundle, isRecording }: ClusterOptions & { bundle?: string; isRecording?: boolean } = {},
 ): Promise<BenchCluster> {
   const cluster = await createTestCluster(size);
   refuseMemory(cluster.root);
@@ -79,6 +79,7 @@ export async function startSynodCluster(
     mountDisk?.(diskOf(node.dir));
     node.editConfig((config) => {
       if (!hasClientTls) (config['tls'] as { client: unknown }).client = null;
+      if (isRecording) config['recordChanges'] = true;
       if (mountDisk) config['dataDir'] = 'disk/data';
     });
   }

@@ -1,0 +1,83 @@
+/**
+ * `npm run bench -- history`: how long the engine takes for the first page of changes, from one node that records them,
+ * and for an undo. It exits with 1 if a page takes more than a second.
+ *
+ *   --revisions N   single puts (1,000,000)
+ *   --keys N        that they go to, and that are then deleted and brought back (100,000)
+ *   --rounds N      (3); the table has the medians
+ */
+import { parseArgs } from 'node:util';
+import { DEFAULT_REQUEST_BYTES } from '../../cluster-node/contract/cluster-settings.ts';
+import type { ChangeFilter } from '../../cluster-node/contract/key-changes.ts';
+import { runUndo } from '../../electron/contract/key-undo.ts';
+import { activityOf, listChanges } from '../../electron/engine/changes/kv/change-list.ts';
+import type { DataParts } from '../../electron/engine/changes/kv/nodes-to-ask.ts';
+import { previewUndo } from '../../electron/engine/changes/kv/undo-preview.ts';
+import { undoStep } from '../../electron/engine/changes/kv/undo-step.ts';
+import { EtcdClient, rangeOfPrefix } from '../../electron/engine/hosts/etcd/client.ts';
+import { partsAt } from '../fixtures/fake-engine/keys.ts';
+import { leaderOf, startSynodCluster } from './node/clusters.ts';
+import { median } from './node/figures.ts';
+import { LoadClient } from './node/load-client.ts';
+import { parseCount } from './node/suite.ts';
+
+const MOST_MS = 1000;
+const clusterId = 'c-aaaaaaaa';
+const text = (usual: string) => ({ type: 'string', default: usual }) as const;
+const any = { clusterId, asKnownBy: null, prefix: '', fromUnixMs: null, toUnixMs: null, by: '', onlyDeletions: false };
+
+export async function benchHistory(args: readonly string[]): Promise<void> {
+  const options = { revisions: text('1000000'), keys: text('100000'), rounds: text('3') };
+  const { values } = parseArgs({ args: [...args], options });
+  const count = (name: keyof typeof values) => parseCount(name, values[name]);
+  await using ending = new AsyncDisposableStack();
+  const cluster = ending.adopt(await startSynodCluster(1, { isRecording: true }), (one) => one.close());
+  const { clientPort } = await leaderOf(cluster);
+  const client = ending.adopt(new EtcdClient({ endpoint: `http://127.0.0.1:${clientPort}`, tls: null }), (one) =>
+    one.close(),
+  );
+  const parts = partsAt(clientPort, () => {}, DEFAULT_REQUEST_BYTES);
+
+  // The one change that the filters find is the oldest.
+  await client.put('rare/key', '');
+  const [first] = (await listChanges(parts.nodesFor, { ...any, upTo: null, limit: 1 })).changes;
+  if (!first?.stamp) throw new Error('the node records no changes');
+  const load = ending.adopt(new LoadClient(), (one) => one.close());
+  const workload = { kind: 'put', valueBytes: 100, keys: count('keys') } as const;
+  const job = { ports: [clientPort], callers: 256, workload, seed: 1, warmUpMs: 0, measureMs: 3_600_000 };
+  await load.load({ ...job, total: count('revisions') });
+
+  const filters: Record<string, Partial<ChangeFilter>> = {
+    'no filter': {},
+    'a prefix with one change': { prefix: 'rare/' },
+    'an author without a change': { by: 'nobody' },
+    'a period at the start': { toUnixMs: first.stamp.atUnixMs },
+    'only deletions': { onlyDeletions: true },
+  };
+  for (const [name, filter] of Object.entries(filters)) {
+    const page = () => listChanges(parts.nodesFor, { ...any, ...filter, upTo: null, limit: 100 });
+    if ((await timed(`first page, ${name}`, page, count('rounds'))) > MOST_MS) process.exitCode = 1;
+  }
+  await timed('the chart', () => activityOf(parts.nodesFor, { ...any, bucketMs: 1000 }), count('rounds'));
+  const { header, deleted } = await client.deleteRange(rangeOfPrefix(Buffer.from('bench/')));
+  await timed(`an undo of ${deleted} keys, with its preview`, () => undo(parts, Number(header?.revision)), 1);
+}
+
+async function undo(parts: DataParts, revision: number): Promise<void> {
+  const target = { kind: 'revisions' as const, spans: [[revision, revision] as [number, number]] };
+  const { plan } = await previewUndo(parts, { clusterId, prefix: '', seen: null, target });
+  for await (const done of runUndo((step) => undoStep(parts, step), { clusterId, plan, why: null }))
+    if (done.next === null && done.tallies.returns.count !== plan.total) throw new Error(done.outcome);
+}
+
+/** Prints the median in milliseconds, and returns it. */
+async function timed(name: string, work: () => Promise<unknown>, rounds: number): Promise<number> {
+  const times: number[] = [];
+  while (times.length < rounds) {
+    const beganAtMs = performance.now();
+    await work();
+    times.push(performance.now() - beganAtMs);
+  }
+  process.stdout.write(`${median(times).toFixed(0).padStart(7)} ms  ${name}\n`);
+  return median(times);
+}
