@@ -115,11 +115,11 @@ export const cases: Readonly<Record<Runbook, RunbookCase>> = {
         await testbed.site.succeeds('synod cluster backup orders --to orders.backup');
         await testbed.client.deleteRange({ key: Buffer.from('config/limits') });
       },
-      'Many keys: restore a backup in place': (testbed) => put(testbed, 'config/limits', 'later'),
+      'If the history no longer has them': (testbed) => put(testbed, 'config/limits', 'later'),
     },
     after: {
-      'A few keys: read them from the history': has('config/limits', '100'),
-      'Many keys: restore a backup in place': has('config/limits', '100'),
+      'Find the change, and undo it': has('config/limits', '100'),
+      'If the history no longer has them': has('config/limits', '100'),
       'If it was the wrong backup': has('config/limits', 'later'),
     },
   },
