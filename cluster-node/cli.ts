@@ -1,7 +1,8 @@
 /**
  * `synod-node`: everything that runs on a host, in one program. `run` is the node; `agent` serves one SSH session; `supervise`
  * keeps a node running where no service manager does; `pause` stops a node for a while; `inspect` reads a data folder, and `salvage`
- * does so for a recovery; `backup` takes, copies or reads a scheduled backup; `maintenance` takes or releases the host's turn;
+ * does so for a recovery; `replay` executes pieces of the log on a backup;
+ * `backup` takes, copies or reads a scheduled backup; `maintenance` takes or releases the host's turn;
  * `drives` reads SMART; `send` writes backups to a folder for a node in a sandbox;
  * `version` prints the release. Each command loads only its own part, because a host runs several of these processes.
  */
@@ -44,7 +45,9 @@ async function main(argv: readonly string[]): Promise<number> {
     case 'inspect':
       return inspect(rest);
     case 'salvage':
-      return salvage(rest);
+      return forEngine(command, async () => (await import('./inspect/salvage/command.ts')).runSalvage(rest));
+    case 'replay':
+      return forEngine(command, async () => (await import('./inspect/replay/command.ts')).runReplay());
     case 'version':
     case '--version':
       process.stdout.write(`${VERSION}\n`);
@@ -75,11 +78,12 @@ async function inspect(argv: readonly string[]): Promise<number> {
   }
 }
 
-async function salvage(argv: readonly string[]): Promise<number> {
+/** The engine shows the last line of a failure. */
+async function forEngine(command: string, work: () => Promise<number>): Promise<number> {
   try {
-    return await (await import('./inspect/salvage/command.ts')).runSalvage(argv);
+    return await work();
   } catch (error) {
-    process.stderr.write(`synod-node salvage: ${(error as Error).message}\n`);
+    process.stderr.write(`synod-node ${command}: ${(error as Error).message}\n`);
     return nodeExitCodes.crashed;
   }
 }

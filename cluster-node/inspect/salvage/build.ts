@@ -1,10 +1,9 @@
 /** Executes salvaged values on a salvaged snapshot, and writes the result as a snapshot file. */
-import { createHash } from 'node:crypto';
-import { open } from 'node:fs/promises';
 import type { BuildOrder, Salvaged } from '../../contract/salvage.ts';
 import { KeyValueMachine } from '../../machine/machine.ts';
 import { leaveSlotZero, machineOfSeed } from '../../runtime/birth/seed-content.ts';
-import { readSnapshotFile, SnapshotEncoder } from '../../storage/snapshot-file.ts';
+import { readSnapshotFile } from '../../storage/snapshot-file.ts';
+import { writeSeedFile } from '../seed-file.ts';
 import { readEntries } from './entries.ts';
 
 const NOTHING = new Uint8Array(0);
@@ -14,26 +13,8 @@ export async function buildSnapshot(order: BuildOrder): Promise<Salvaged> {
   const machine = await firstState(order);
   await execute(machine, order);
   leaveSlotZero(machine);
-  const slot = machine.appliedUpTo;
-  // Whoever begins with this file has another identity and other members.
-  const encoder = new SnapshotEncoder({ clusterId: '', slot, configuration: NOTHING });
-  const hash = createHash('sha256');
-  const file = await open(order.to, 'w', 0o600);
-  const write = (bytes: Buffer) => {
-    hash.update(bytes);
-    return file.writeFile(bytes);
-  };
-  try {
-    await write(encoder.start());
-    for (const chunk of machine.snapshot().chunks()) for (const block of encoder.add(chunk)) await write(block);
-    const { bytes, info } = encoder.finish();
-    await write(bytes);
-    await file.sync();
-    const { revision, keyCount: keys } = machine;
-    return { slot, revision, keys, sha256: hash.digest('hex'), bytes: info.fileBytes };
-  } finally {
-    await file.close();
-  }
+  const { revision, keyCount: keys } = machine;
+  return { revision, keys, ...(await writeSeedFile(machine.snapshot(), order.to)) };
 }
 
 async function firstState({ snapshot, revisionBump }: BuildOrder): Promise<KeyValueMachine> {

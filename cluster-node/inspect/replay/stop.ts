@@ -1,0 +1,106 @@
+/**
+ * Finds a target among entries, and keeps the state of that moment. The machine executes the entries after it too, so
+ * that the checksum at the end of the piece covers the state that is kept.
+ */
+import type { Slot } from '../../contract/ballot.ts';
+import { isConfigurationValue } from '../../contract/configuration.ts';
+import type { RestoreTarget } from '../../contract/replay.ts';
+import { type Command, decodeCommand, encodeCommand } from '../../machine/command.ts';
+import type { LeaseEnd } from '../../machine/lease-request.ts';
+import { KeyValueMachine } from '../../machine/machine.ts';
+import type { MachineSnapshot } from '../../machine/snapshot-view.ts';
+
+export interface State {
+  readonly view: MachineSnapshot;
+  readonly revision: number;
+  readonly keys: number;
+  readonly revisionAtUnixMs: number | null;
+}
+
+export class Stop {
+  /** No later entry can change the state that is kept. */
+  isFound = false;
+  /** Revisions without a time follow this one, and nothing tells whether they are before the target. */
+  unsureAfter: number | null = null;
+  readonly #machine: KeyValueMachine;
+  readonly #target: RestoreTarget;
+  #kept: State | null = null;
+  /** The first part of the entry after the kept state, if the target lies inside that entry. */
+  #part: Uint8Array | null = null;
+
+  constructor(machine: KeyValueMachine, target: RestoreTarget) {
+    this.#machine = machine;
+    this.#target = target;
+    this.isFound = target.kind === 'revision' && machine.revision === target.revision;
+    if (this.isFound) this.#kept = stateOf(machine);
+  }
+
+  /** `untilUnixMs`: that of the entry's piece. */
+  apply(slot: Slot, value: Uint8Array, untilUnixMs: number): void {
+    const target = this.#target;
+    const isPlain = this.isFound || target.kind === 'latest' || value.length === 0 || isConfigurationValue(value);
+    if (isPlain) this.#machine.apply(slot, value);
+    else if (target.kind === 'revision') this.#towardsRevision(slot, value, target.revision);
+    else this.#towardsTime(slot, value, { atUnixMs: target.atUnixMs, untilUnixMs });
+  }
+
+  /** Call it once, after the last entry. */
+  async state(): Promise<State> {
+    const kept = this.#kept ?? stateOf(this.#machine);
+    if (this.#part === null) return kept;
+    const machine = await KeyValueMachine.restore(kept.view.chunks());
+    machine.apply(machine.appliedUpTo + 1, this.#part);
+    return stateOf(machine);
+  }
+
+  #towardsRevision(slot: Slot, value: Uint8Array, revision: number): void {
+    const machine = this.#machine;
+    const part = partUpTo(machine, decodeCommand(value), revision);
+    const before = part === null ? null : stateOf(machine);
+    machine.apply(slot, value);
+    this.isFound = machine.revision >= revision;
+    if (machine.revision > revision) {
+      [this.#kept, this.#part] = [before, part];
+      return;
+    }
+    before?.view.close();
+    if (this.isFound) this.#kept = stateOf(machine);
+  }
+
+  /** Each node stamps its own commands, so one that makes no revision may be later than a revision after it. */
+  #towardsTime(slot: Slot, value: Uint8Array, { atUnixMs, untilUnixMs }: { atUnixMs: number; untilUnixMs: number }) {
+    const machine = this.#machine;
+    const { stamp } = decodeCommand(value);
+    const { revision } = machine;
+    if (stamp !== undefined && stamp.atUnixMs > atUnixMs) this.#kept ??= stateOf(machine);
+    else if (stamp !== undefined) this.unsureAfter = null;
+    machine.apply(slot, value);
+    if (machine.revision === revision) return;
+    if (this.#kept === null) {
+      if (stamp === undefined && untilUnixMs > atUnixMs) this.unsureAfter ??= revision;
+    } else if (stamp === undefined || machine.stamps.lastUnixMs > atUnixMs) this.isFound = true;
+    else {
+      this.#kept.view.close();
+      this.#kept = null;
+    }
+  }
+}
+
+function stateOf(machine: KeyValueMachine): State {
+  const { revision, keyCount: keys, stamps } = machine;
+  return { view: machine.snapshot(), revision, keys, revisionAtUnixMs: stamps.of(revision)?.atUnixMs ?? null };
+}
+
+/** An expiry makes a revision for each lease with keys. Returns it without the leases after `revision`, or null if it ends before. */
+function partUpTo(machine: KeyValueMachine, { operation, ...envelope }: Command, revision: number): Uint8Array | null {
+  if (operation.kind !== 'leaseEnd' || machine.revision + operation.request.length <= revision) return null;
+  const { leases } = machine;
+  const ended = new Set<bigint>();
+  const request: LeaseEnd[] = [];
+  for (const end of operation.request) {
+    request.push(end);
+    if (leases.get(end.id)?.renewedAt === end.renewedAt && leases.keysOf(end.id).length > 0) ended.add(end.id);
+    if (machine.revision + ended.size === revision) return encodeCommand(envelope, { ...operation, request });
+  }
+  return null;
+}

@@ -1,0 +1,29 @@
+/** Writes a machine as the snapshot file that a generation begins with. */
+import { createHash } from 'node:crypto';
+import { open } from 'node:fs/promises';
+import type { Salvaged } from '../contract/salvage.ts';
+import type { MachineSnapshot } from '../machine/snapshot-view.ts';
+import { SnapshotEncoder } from '../storage/snapshot-file.ts';
+
+/** The file is durable when this resolves. */
+export async function writeSeedFile(view: MachineSnapshot, path: string): Promise<Omit<Salvaged, 'revision' | 'keys'>> {
+  const { slot } = view;
+  // Whoever begins with this file has another identity and other members.
+  const encoder = new SnapshotEncoder({ clusterId: '', slot, configuration: new Uint8Array(0) });
+  const hash = createHash('sha256');
+  const file = await open(path, 'w', 0o600);
+  const write = (bytes: Buffer) => {
+    hash.update(bytes);
+    return file.writeFile(bytes);
+  };
+  try {
+    await write(encoder.start());
+    for (const chunk of view.chunks()) for (const block of encoder.add(chunk)) await write(block);
+    const { bytes, info } = encoder.finish();
+    await write(bytes);
+    await file.sync();
+    return { slot, sha256: hash.digest('hex'), bytes: info.fileBytes };
+  } finally {
+    await file.close();
+  }
+}
