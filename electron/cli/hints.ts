@@ -20,7 +20,8 @@ function wordsOf(command: ReseedCommand, cluster: string): string[] {
   if (command.kind === 'undoRestore')
     return ['cluster', 'undo-restore', cluster, '--generation', String(command.generation)];
   const bump = command.revisionBump === USUAL_REVISION_BUMP ? undefined : String(command.revisionBump);
-  return ['cluster', 'restore', command.file, '--into', cluster, ...option('--bump-revision', bump)];
+  const source = command.revision === undefined ? [command.file] : ['--revision', String(command.revision)];
+  return ['cluster', 'restore', ...source, '--into', cluster, ...option('--bump-revision', bump)];
 }
 
 const NO_CLUSTER = 'CLUSTER';
@@ -75,6 +76,10 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   setProxy: ({ cluster }) => ['To set the proxy', ['cluster', 'configure', cluster, '--proxy', 'http://PROXY:3128']],
   restoreBackup: () => ['To restore it', ['cluster', 'restore', 'FILE', '--name', 'NEW', '--hosts', 'HOSTS']],
   restoreInPlace: ({ cluster }) => ['To restore a backup', ['cluster', 'restore', 'FILE', '--into', cluster]],
+  restoreRevision: ({ revision }) => [
+    `To restore revision ${revision}`,
+    { '--at': null, '--revision': String(revision) },
+  ],
   undoRestore: ({ cluster }) => ['To go back', ['cluster', 'undo-restore', cluster]],
   showSetAside: ({ cluster }) => ['To see the data that is kept', ['cluster', 'set-aside', cluster]],
   recoverCluster: ({ cluster }) => ['To see what a recovery would keep', ['cluster', 'recover', cluster]],

@@ -7,6 +7,19 @@ import { clusterIdSchema, nameSchema, nodeIdSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
 import { backupChangeSchema, s3LoginSchema, scheduledBackupsSchema } from './scheduled-backups.ts';
 
+/** How a backup was made from an earlier one and the log after it. */
+const replayedSchema = z.object({
+  /** The store. */
+  from: z.string(),
+  /** Name of the backup that it began with. */
+  backup: z.string(),
+  pieces: z.number().int().min(0),
+  /** When its last revision was made. null: that is not recorded. */
+  revisionAtUnixMs: z.number().nullable(),
+  /** Sentences on files and places of the store that could not be used. */
+  doubts: z.array(z.string()),
+});
+
 /** The header of a backup file. */
 export const backupManifestSchema = z.object({
   formatVersion: z.literal(1),
@@ -23,6 +36,8 @@ export const backupManifestSchema = z.object({
   createdAtUnixMs: z.number(),
   snapshotBytes: z.number().int().min(1),
   snapshotSha256: z.string().regex(/^[0-9a-f]{64}$/),
+  /** It was made for a restore to a moment. `createdAtUnixMs` is that moment. */
+  replayed: replayedSchema.optional(),
 });
 export type BackupManifest = z.infer<typeof backupManifestSchema>;
 
@@ -93,7 +108,7 @@ const restoreRequestSchema = clusterRequestSchema.extend({
 });
 export type RestoreRequest = z.infer<typeof restoreRequestSchema>;
 
-const fetchRequestSchema = z.object({
+export const fetchRequestSchema = z.object({
   /** The name of a scheduled backup, the location of one of its copies, or a file on the engine's computer. */
   from: z.string().min(1).max(4096),
   /** Needed for S3, unless it is the store of a cluster that is known here. */

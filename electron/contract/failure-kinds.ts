@@ -14,6 +14,7 @@ interface KindsByArea {
   file: 'fileExists' | 'fileNotWritten' | 'cannotWrite' | 'folderNotRead' | 'badClusterFile';
   backup: 'backupFailed' | 'badBackup' | 'noSeed' | 'nothingSetAside' | 'badBundle' | 'bundleNotSaved';
   scheduledBackup: 'identityNeeded' | 's3LoginNeeded';
+  moment: 'noStore' | 'noSuchMoment' | 'badPiece' | 'notReplayed';
   recovery: 'notSalvaged' | 'lossNotAccepted';
   lab: 'noLab' | 'labCopied' | 'labUnreadable';
   host: 'duplicateHost' | 'hostInUse' | 'otherMachine' | 'noOfferedKey' | 'hostKeyMismatch';

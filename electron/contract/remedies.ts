@@ -33,6 +33,7 @@ export const remedySchema = z.object({
     'setProxy',
     'restoreBackup',
     'restoreInPlace',
+    'restoreRevision',
     'undoRestore',
     'showSetAside',
     'recoverCluster',
@@ -81,6 +82,8 @@ export const remedySchema = z.object({
   folder: z.string().optional(),
   /** A generation that is set aside. */
   generation: z.number().int().optional(),
+  /** A revision that can be restored. */
+  revision: z.number().int().optional(),
   operationId: z.string().optional(),
   runbook: runbookSchema.optional(),
   /** The restore or recovery that is to be continued. */

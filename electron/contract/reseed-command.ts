@@ -3,7 +3,14 @@ import * as z from 'zod';
 
 export const reseedCommandSchema = z.discriminatedUnion('kind', [
   /** `file`: as the operator named it. `sha256`: of its snapshot, so that a copy counts as the same backup. */
-  z.object({ kind: z.literal('restore'), file: z.string(), sha256: z.string(), revisionBump: z.number().int() }),
+  z.object({
+    kind: z.literal('restore'),
+    file: z.string(),
+    sha256: z.string(),
+    revisionBump: z.number().int(),
+    /** Only for a restore to a moment, whose `file` is a description: the revision that it has reached. */
+    revision: z.number().int().optional(),
+  }),
   z.object({ kind: z.literal('undoRestore'), generation: z.number().int(), revisionBump: z.number().int() }),
   /** `without`: ids of the nodes that are left out. */
   z.object({ kind: z.literal('recover'), without: z.array(z.string()) }),

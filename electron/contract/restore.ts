@@ -1,9 +1,19 @@
 /** Restoring in place: a cluster keeps its name, nodes and certificates, and gets other data. */
+import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
-import { backupContentSchema, localPathSchema, revisionBumpSchema, USUAL_REVISION_BUMP } from './backup.ts';
+import { restoreTargetSchema } from '../../cluster-node/contract/replay.ts';
+import {
+  type BackupContent,
+  backupContentSchema,
+  backupManifestSchema,
+  fetchRequestSchema,
+  localPathSchema,
+  revisionBumpSchema,
+  USUAL_REVISION_BUMP,
+} from './backup.ts';
 import { call } from './call.ts';
 import { restoreConsentSchema } from './consent.ts';
-import { clusterIdSchema } from './model.ts';
+import { clusterIdSchema, nameSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
 import { previewSchema } from './preview.ts';
 
@@ -70,9 +80,62 @@ const setAsideSchema = z.object({
 });
 export type SetAside = z.infer<typeof setAsideSchema>;
 
+const replayRequestSchema = fetchRequestSchema.omit({ from: true }).extend({
+  target: restoreTargetSchema,
+  /** The time as it was typed. "10m" means another moment when it is repeated, and still continues its restore. */
+  typed: z.string().max(200).optional(),
+  /** A URL of S3, `HOST:/FOLDER`, a folder on the engine's computer, or a backup in one. Missing: the cluster's store. */
+  from: fetchRequestSchema.shape.from.optional(),
+  /** Name or id of the cluster whose past is wanted. Missing: `into`, or else the only one. */
+  cluster: z.string().max(100).optional(),
+  /** Name of the cluster that is to get the data. It need not exist. */
+  into: nameSchema.optional(),
+});
+export type ReplayRequest = z.input<typeof replayRequestSchema>;
+
+/** `path` and `name` are those of a source of the kind `backup`. The file lasts for an hour. */
+const replayedBackupSchema = z.object({ path: z.string(), name: z.string(), manifest: backupManifestSchema });
+export type ReplayedBackup = z.infer<typeof replayedBackupSchema>;
+
+const replayEventSchema = z.discriminatedUnion('kind', [
+  /** `fraction`: of the present stage. null: unknown. */
+  z.object({ kind: z.literal('progress'), text: z.string(), fraction: z.number().nullable() }),
+  replayedBackupSchema.extend({ kind: z.literal('done') }),
+]);
+export type ReplayEvent = z.infer<typeof replayEventSchema>;
+export type ReplayProgress = Extract<ReplayEvent, { kind: 'progress' }>;
+
+/** What a backup of a moment holds, as sentences. null: it is another backup. */
+export function describeMoment(content: BackupContent, timeOf: (unixMs: number) => string): string | null {
+  if (!('replayed' in content) || content.replayed === undefined) return null;
+  const { clusterName, revision, createdAtUnixMs, replayed } = content;
+  const { revisionAtUnixMs, pieces, backup, from } = replayed;
+  const made = revisionAtUnixMs === null ? 'whose time is not recorded' : `made at ${timeOf(revisionAtUnixMs)}`;
+  const asOf = revisionAtUnixMs === createdAtUnixMs ? '' : ` It was the last one at ${timeOf(createdAtUnixMs)}.`;
+  const log = pieces === 0 ? '' : ` and ${pieces === 1 ? 'one piece' : `${pieces} pieces`} of log`;
+  return `The moment is revision ${revision} of ${clusterName}, ${made}.${asOf} It comes from the backup ${backup}${log} in ${from}.`;
+}
+
+/** Follows `restores.replay` to its result. */
+export async function replayedIn(
+  events: Promise<AsyncIterable<ReplayEvent>>,
+  onProgress?: (progress: ReplayProgress) => void,
+): Promise<ReplayedBackup> {
+  for await (const event of await events) {
+    if (event.kind === 'done') return { path: event.path, name: event.name, manifest: event.manifest };
+    onProgress?.(event);
+  }
+  throw new Error('The engine ended before the replay did. Nothing was changed.');
+}
+
 const confirmed = { confirmName: z.string().max(100), why: z.string().max(500).nullable() };
 
 export const restoreCalls = {
+  /**
+   * Makes a backup of a moment from a store, on the engine's computer, for either kind of restore. It changes no host,
+   * and stops when its caller leaves. If `into` has an unfinished restore to this moment, it gives that one's data.
+   */
+  replay: call.input(replayRequestSchema).output(eventIterator(replayEventSchema)),
   /** Reads the source and the cluster's present keys. Changes nothing. */
   preview: call.input(restoreInPlaceSchema).output(restorePreviewSchema),
   /**

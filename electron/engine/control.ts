@@ -31,6 +31,7 @@ import { abandonIn } from './changes/members/leftovers.ts';
 import { closedPathsTo } from './changes/preflight/new-address.ts';
 import { FormerWatch } from './changes/recover/former-watch.ts';
 import { recoveryHandlers } from './changes/recover/recovery-calls.ts';
+import { Moments } from './changes/restore/moment/moments.ts';
 import { restoreHandlers } from './changes/restore/restore-calls.ts';
 import { saveSetAside } from './changes/restore/save-set-aside.ts';
 import { conflictOf } from './changes/runner/conflicts.ts';
@@ -153,7 +154,7 @@ export function composeControl(outside: Outside) {
       restore: (request) => beginRestoreAsNew(shared, request),
       configure: ({ why, ...order }) => beginChange(shared, backupSettings, { order, why }),
     }),
-    restores: restoreHandlers(shared),
+    restores: restoreHandlers(shared, new Moments({ ...scheduled, fetched })),
     recoveries: recoveryHandlers(shared),
     actions: actionHandlers(actions),
     operations: operationHandlers(operations),

@@ -2,10 +2,11 @@
 import { formatBytes, listed } from '../../../cluster-node/contract/wording.ts';
 import { revisionBumpSchema, USUAL_REVISION_BUMP } from '../../contract/backup.ts';
 import type { RecoveryPreview } from '../../contract/recovery.ts';
-import type { RestoreSource, SetAside } from '../../contract/restore.ts';
+import { describeMoment, type RestoreSource, type SetAside } from '../../contract/restore.ts';
 import { recoveredColumns } from '../../contract/tables.ts';
+import { utcTime } from '../../engine/state/failures/pure/wording.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { commandLine } from '../again.ts';
+import { again, commandLine, type OtherOptions } from '../again.ts';
 import { locationOf, openBackup, sourceOptions } from '../backup-source.ts';
 import { newCluster, newClusterOptions, refuseDifferences, refuseIgnoredCas } from '../cluster-options.ts';
 import { command, type Given, type Values } from '../command.ts';
@@ -22,6 +23,7 @@ import { note, printResult, UsageError } from '../context.ts';
 import { findNodeOrFormer, parseName, storedCluster } from '../find.ts';
 import { finish, follow, printOutcome, waitingFor } from '../follow.ts';
 import { indented, type Lines } from '../lines.ts';
+import { momentOptions, pinnedTo, replayMoment, targetOf } from '../moment.ts';
 import { commaList, consentOptions, whyOption } from '../options.ts';
 import { print } from '../output.ts';
 import { table } from '../table.ts';
@@ -33,18 +35,32 @@ const asNewOptions = { '--name <name>': 'name of a new cluster', ...newClusterOp
 const restoreOptions = {
   ...intoOptions,
   ...asNewOptions,
+  ...momentOptions,
   '--bump-revision <number>': { about: 'raise the revision by this amount', default: String(USUAL_REVISION_BUMP) },
   ...sourceOptions,
 };
 
+/** A plain backup on this computer. `pinned`: options that lead to the same one later. */
+interface Opened {
+  readonly path: string;
+  readonly name: string;
+  readonly pinned?: OtherOptions;
+}
+
 export const restoreCommands = [
-  command('cluster restore <file>', {
-    about: 'restore a backup into a cluster, or as a new one',
-    args: { file: 'from "cluster backup" or "etcdctl snapshot save", or a name or location from "backup list"' },
+  command('cluster restore [file]', {
+    about: 'restore a backup or a moment into a cluster, or as a new one',
+    args: {
+      file: 'from "cluster backup" or "etcdctl snapshot save", or a name or location from "backup list"; for a moment, its store',
+    },
     options: restoreOptions,
     notes: `
 Checks the file, then restores keys, leases, users and roles. The revision is raised and
 the history compacted, so that clients read again. After an interruption, run it again.
+
+--at and --revision replay the log in the backups' store, on this computer. "backup list"
+shows the periods that can be restored. The store is the cluster's own, unless you give
+a URL of S3, HOST:/FOLDER or a local folder in place of the file.
 
 --into keeps hosts, ports, certificates and settings, and sets the present data aside for
 "cluster undo-restore". It asks first; exit code 2: only shown.
@@ -52,24 +68,39 @@ the history compacted, so that clients read again. After an interruption, run it
 --name and --hosts create a cluster with a new id and certificates. There, --bump-revision 0
 keeps revision and history, and "cluster create" continues without the file.`,
     prepare(given) {
+      const target = targetOf(given);
+      if (target === null && given.file === undefined)
+        throw new UsageError('give a backup, or a moment with --at or --revision');
+      if (target === null && given.cluster !== undefined) throw new UsageError('--cluster needs --at or --revision');
       refuseMixed(given);
-      return { revisionBump: parseBump(given), name: given.into ?? parseName(given.name ?? '') };
+      return { target, revisionBump: parseBump(given), name: given.into ?? parseName(given.name ?? '') };
     },
-    async run({ file, ...given }, client, { revisionBump, name }) {
+    async run({ file, ...given }, client, { target, revisionBump, name }) {
+      const open = async (into: string): Promise<Opened> => {
+        if (target === null) return { path: await openBackup(client, file ?? '', given), name: locationOf(file ?? '') };
+        const replayed = await replayMoment(client, { target, into, place: file }, given);
+        return { path: replayed.path, name: replayed.name, pinned: pinnedTo(target, replayed) };
+      };
       if (given.into !== undefined) {
-        const source = { kind: 'backup', path: await openBackup(client, file, given), name: locationOf(file) } as const;
-        return restoreInPlace({ ...given, cluster: name }, client, { source, revisionBump });
+        // A wrong name must not wait for a long replay.
+        const cluster = await storedCluster(client, name);
+        refuseOtherName(given, cluster.name);
+        const { pinned, ...backup } = await open(cluster.name);
+        const source = { kind: 'backup', ...backup } as const;
+        return restoreInPlace({ ...given, cluster: name }, client, { source, revisionBump, pinned });
       }
       refuseIgnoredCas(client, given);
       const fleet = await client.fleet.get();
       const request = await newCluster(fleet, name, given);
       const unfinished = fleet.clusters.find((one) => one.name === name && one.lifecycle === 'incomplete');
       if (unfinished) refuseDifferences(fleet, unfinished, given);
-      const order = { ...request, path: await openBackup(client, file, given), revisionBump };
+      const order = { ...request, path: (await open(name)).path, revisionBump };
       if (readsSteps(given))
         noteSteps(given, (await client.clusters.plan(unfinished ? { clusterId: unfinished.clusterId } : request)).runs);
-      const { clusterId, manifest, operationId } = await waitingFor(`reading ${file}`, client.backups.restore(order));
-      note(describeContent(manifest));
+      const reading = `reading ${target === null ? file : 'the result'}`;
+      const { clusterId, manifest, operationId } = await waitingFor(reading, client.backups.restore(order));
+      note(describeMoment(manifest, utcTime) ?? describeContent(manifest));
+      if ('replayed' in manifest) note(...(manifest.replayed?.doubts ?? []).map((doubt) => `note: ${doubt}`));
       if (revisionBump > 0)
         note(`${name} begins at revision ${manifest.revision + revisionBump}; earlier ones are compacted.`);
       const goOn = commandLine(['cluster', 'create', name, '--hosts', given.hosts ?? '']);
@@ -161,16 +192,17 @@ function parseBump({ bumpRevision: text, into }: Values<typeof restoreOptions>):
 async function restoreInPlace(
   given: Given<typeof inPlaceOptions> & { cluster: string },
   client: EngineClient,
-  wanted: { source: RestoreSource; revisionBump?: number },
+  { pinned = {}, ...wanted }: { source: RestoreSource; revisionBump?: number; pinned?: OtherOptions | undefined },
 ): Promise<void> {
   const { clusterId, name } = await storedCluster(client, given.cluster);
   refuseOtherName(given, name);
   const preview = await waitingFor('comparing with the cluster', client.restores.preview({ clusterId, ...wanted }));
   if (isAgreed(given) && preview.refusals.length === 0) note(...preview.facts);
   const what = `This replaces the data of ${name}.`;
-  await agreeToPreview(given, preview, { more: preview.facts, what, names: [name] });
+  await agreeToPreview(given, preview, { more: preview.facts, what, names: [name], pinned });
   const order = { clusterId, ...wanted, consent: preview.consent, confirmName: name, why: given.why ?? null };
-  await finish(given, client, client.restores.run(order), { clusterId, preview });
+  const { operationId } = await client.restores.run(order);
+  printOutcome(given, await follow(client, operationId, again(pinned)), { clusterId, preview });
 }
 
 function describeSetAside({ generations, unknownOn }: SetAside, cluster: string): string[] {

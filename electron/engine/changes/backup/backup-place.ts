@@ -46,8 +46,13 @@ function kindOf(there: Stats): string {
 }
 
 /** `fill` must end the file. Throws FailureError `fileNotWritten` if this computer is at fault, else what `fill` throws. */
-export async function into(path: string, fill: (file: Writable) => Promise<unknown>): Promise<void> {
-  const file = createWriteStream(path, { mode: 0o600 });
+export async function into(
+  path: string,
+  fill: (file: Writable) => Promise<unknown>,
+  signal?: AbortSignal,
+): Promise<void> {
+  signal?.throwIfAborted();
+  const file = createWriteStream(path, { mode: 0o600, signal });
   try {
     await Promise.all([finished(file), fill(file)]);
   } catch (error) {

@@ -55,21 +55,28 @@ export class Fetched {
     const isEncrypted = isHere ? await beginsAsAge(from) : named(from).isEncrypted;
     if (isHere && !isEncrypted) return from;
     if (isEncrypted && identity === undefined) throw needsIdentity(name);
-    await mkdir(this.#folder, { recursive: true, mode: 0o700 });
-    const folder = await mkdtemp(join(this.#folder, 'b'));
-    const discard = () => rm(folder, { recursive: true, force: true }).catch(() => undefined);
-    const to = join(folder, name.replace(/(?<=.)\.age$/, ''));
-    try {
-      const path = isHere ? from : join(folder, name);
+    return this.inFolder(async (folder) => {
+      const [path, to] = [isHere ? from : join(folder, name), join(folder, name.replace(/(?<=.)\.age$/, ''))];
       if (!isHere) await this.#download({ from, login }, path);
       if (isEncrypted) await decrypt({ path, name }, { identity: identity ?? '', to });
       if (isEncrypted && !isHere) await rm(path);
+      return to;
+    });
+  }
+
+  /** Gives `work` a private folder. It is deleted at once if that fails, and otherwise after an hour. */
+  async inFolder<T>(work: (folder: string) => Promise<T>): Promise<T> {
+    await mkdir(this.#folder, { recursive: true, mode: 0o700 });
+    const folder = await mkdtemp(join(this.#folder, 'b'));
+    const discard = () => rm(folder, { recursive: true, force: true }).catch(() => undefined);
+    try {
+      const result = await work(folder);
+      setTimeout(() => void discard(), KEPT_MS).unref();
+      return result;
     } catch (error) {
       await discard();
       throw error;
     }
-    setTimeout(() => void discard(), KEPT_MS).unref();
-    return to;
   }
 
   /** Saves a scheduled backup as it is, also an encrypted one. Throws FailureError `fileExists`, and like `open`. */
@@ -97,7 +104,7 @@ export class Fetched {
       try {
         await place.read(backup.name, path);
         if (note === null && !backup.isEncrypted) await readBackup(path);
-        const flaw = note && flawOf({ fileBytes: (await stat(path)).size, fileSha256: await digestOf(path) }, note);
+        const flaw = note && (await flawOfCopy(path, note));
         if (flaw !== null) throw new Error(flaw);
         return;
       } catch (error) {
@@ -147,10 +154,11 @@ function named(from: string): NamedBackup {
   return backup;
 }
 
-async function digestOf(path: string): Promise<string> {
+/** How a fetched file differs from its note. null: it does not. */
+export async function flawOfCopy(path: string, note: BackupNote): Promise<string | null> {
   const hash = createHash('sha256');
   await pipeline(createReadStream(path), hash);
-  return hash.digest('hex');
+  return flawOf({ fileBytes: (await stat(path)).size, fileSha256: hash.digest('hex') }, note);
 }
 
 /** false for what cannot be read, which `readBackup` then explains. */

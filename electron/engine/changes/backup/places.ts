@@ -39,10 +39,10 @@ type Copy = ScheduledBackup['copies'][number];
 export interface BackupPlace extends Copy {
   /** null: of all clusters. */
   list(clusterId: string | null): Promise<(BackupNote | UnreadNote)[]>;
-  read(name: string, toPath: string): Promise<void>;
+  read(name: string, toPath: string, signal?: AbortSignal): Promise<void>;
   listPieces(clusterId: string): Promise<NamedPiece[]>;
   /** Writes one cluster's pieces into a file, as formats/file-stream.ts says. */
-  readPieces(names: readonly string[], toPath: string): Promise<void>;
+  readPieces(names: readonly string[], toPath: string, signal?: AbortSignal): Promise<void>;
 }
 
 /** Rejects with the first error if all fail, and at once with one that no other attempt can avoid. */
@@ -97,10 +97,14 @@ export function folderOnHost(parts: LiveContext, { kind, host, path, place }: Ho
           { login },
         ),
       ),
-    read: (name, toPath) =>
+    read: (name, toPath, signal) =>
       run((login, asNode) =>
         into(toPath, (stdoutTo) =>
-          parts.port.read(readBackupFile, { path: `${path}/${name}`, asNode, isHomePlace }, { login, stdoutTo }),
+          parts.port.read(
+            readBackupFile,
+            { path: `${path}/${name}`, asNode, isHomePlace },
+            { login, stdoutTo, signal },
+          ),
         ),
       ),
     listPieces: (clusterId) =>
@@ -108,10 +112,10 @@ export function folderOnHost(parts: LiveContext, { kind, host, path, place }: Ho
         const at = { path, asNode, isHomePlace, clusterId };
         return piecesIn(await collected((stdoutTo) => parts.port.read(listPieceFiles, at, { login, stdoutTo })));
       }),
-    readPieces: (names, toPath) =>
+    readPieces: (names, toPath, signal) =>
       run((login, asNode) =>
         into(toPath, (stdoutTo) =>
-          parts.port.read(readPieceFiles, { path, asNode, isHomePlace, names }, { login, stdoutTo }),
+          parts.port.read(readPieceFiles, { path, asNode, isHomePlace, names }, { login, stdoutTo, signal }),
         ),
       ),
   };
@@ -148,11 +152,12 @@ export function storePlace(
         const printed = await way({ kind: 'list', store, clusterId });
         return [...notesOf(printed), ...unreadNotesIn(printed)];
       }),
-    read: (name, toPath) => run((way) => into(toPath, (file) => way({ kind: 'read', store, name }, file))),
+    read: (name, toPath, signal) =>
+      run((way) => into(toPath, (file) => way({ kind: 'read', store, name }, file), signal)),
     listPieces: (clusterId) =>
       run(async (way) => piecesIn(await collected((to) => way({ kind: 'listPieces', store, clusterId }, to)))),
-    readPieces: (names, toPath) =>
-      run((way) => into(toPath, (file) => way({ kind: 'readPieces', store, names: [...names] }, file))),
+    readPieces: (names, toPath, signal) =>
+      run((way) => into(toPath, (file) => way({ kind: 'readPieces', store, names: [...names] }, file), signal)),
   };
 }
 

@@ -1,6 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { formatBytes, formatDuration, roughly } from '../../../../cluster-node/contract/wording.ts';
 import type { BackupContent } from '../../../contract/backup.ts';
+import { describeMoment } from '../../../contract/restore.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import { utcTime } from '../../state/failures/pure/wording.ts';
@@ -27,9 +28,8 @@ export async function fromBackupOrOrder(
   if (command?.kind !== 'restore' || command.file !== (file.name ?? file.path)) return fromBackup(parts, cluster, file);
   const ordered: Source = {
     command: (revisionBump) => ({ ...command, revisionBump }),
-    title: `Restore a backup into ${cluster.name}`,
-    name: `the backup ${command.file}`,
-    about: 'The hosts have the backup as it was when the restore began.',
+    ...namesOf(command, cluster),
+    about: `The hosts have the ${command.revision === undefined ? 'backup' : 'data'} as it was when the restore began.`,
     ageMs: null,
     backup: null,
     warnings: [],
@@ -54,13 +54,15 @@ async function fromBackup(
   const atUnixMs = isDated ? backup.createdAtUnixMs : (await stat(path)).mtimeMs;
   const ageMs = Math.max(0, parts.clock() - atUnixMs);
   const [age, at] = [formatDuration(Math.max(1000, roughly(ageMs))), utcTime(atUnixMs)];
+  const moment = describeMoment(backup, utcTime);
+  const ordered = { file, ...(moment !== null && { revision: backup.revision }) };
+  const about = isDated
+    ? `The backup is ${age} old: it was taken from ${backup.clusterName} at ${at}, at revision ${backup.revision}.`
+    : `The backup is at least ${age} old: it has no date, and its file was written at ${at}. It ends at revision ${backup.revision}.`;
   return {
-    command: (revisionBump) => ({ kind: 'restore', file, sha256: backup.snapshotSha256, revisionBump }),
-    title: `Restore a backup into ${cluster.name}`,
-    name: `the backup ${file}`,
-    about: isDated
-      ? `The backup is ${age} old: it was taken from ${backup.clusterName} at ${at}, at revision ${backup.revision}.`
-      : `The backup is at least ${age} old: it has no date, and its file was written at ${at}. It ends at revision ${backup.revision}.`,
+    command: (revisionBump) => ({ kind: 'restore', ...ordered, sha256: backup.snapshotSha256, revisionBump }),
+    ...namesOf(ordered, cluster),
+    about: moment === null ? about : `This goes back ${age}. ${moment}`,
     ageMs,
     backup,
     warnings: doubtsAbout(backup, cluster),
@@ -81,8 +83,15 @@ async function fromBackup(
   };
 }
 
+/** `revision`: it is the backup of a moment. */
+function namesOf({ file, revision }: { file: string; revision?: number | undefined }, { name }: StoredCluster) {
+  return revision === undefined
+    ? { title: `Restore a backup into ${name}`, name: `the backup ${file}` }
+    : { title: `Restore revision ${revision} into ${name}`, name: `the data of revision ${revision}` };
+}
+
 function doubtsAbout(backup: BackupContent, { clusterId, name, settings }: StoredCluster): Advice[] {
-  const doubts: Advice[] = [];
+  const doubts: Advice[] = [...(('replayed' in backup && backup.replayed?.doubts) || [])];
   if ('clusterId' in backup && backup.clusterId !== clusterId)
     doubts.push(
       `The backup is of another cluster: ${backup.clusterName} (${backup.clusterId}), not ${name} (${clusterId}).`,

@@ -1,17 +1,20 @@
 import { implement } from '@orpc/server';
 import { restoreCalls } from '../../../contract/restore.ts';
+import { failingAsCall } from '../../state/failures/failed-calls.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
 import { planChange } from '../runner/admission.ts';
 import { refuseConflict } from '../runner/conflicts.ts';
 import { beginChange } from '../runner/runner.ts';
 import { setAsideDeletion } from './delete-set-aside.ts';
+import type { Moments } from './moment/moments.ts';
 import { previewOf, restore } from './restore.ts';
 import { findSetAside } from './set-aside-data.ts';
 
 const os = implement(restoreCalls);
 
-export function restoreHandlers(parts: ProvisioningParts) {
+export function restoreHandlers(parts: ProvisioningParts, moments: Moments) {
   return os.router({
+    replay: os.replay.handler(({ input, signal }) => failingAsCall(moments.replay(input, signal))),
     preview: os.preview.handler(async ({ input }) => {
       const order = { ...input, isPreview: true } as const;
       return previewOf(order, (await planChange(parts, restore, { order })).facts);

@@ -9,7 +9,20 @@ export const answerFailures = os.middleware(async ({ next }) => {
   } catch (error) {
     const refused = error instanceof ORPCError ? refusedInput(error) : error;
     if (refused === null) throw error;
-    const data = failureOf(refused);
-    throw new ORPCError('FAILED', { message: data.message, data, defined: true, cause: error });
+    throw failed(refused, error);
   }
 });
+
+/** The middleware sees only the beginning of a stream. */
+export async function* failingAsCall<T>(stream: AsyncIterable<T>): AsyncGenerator<T, void, void> {
+  try {
+    yield* stream;
+  } catch (error) {
+    throw failed(error, error);
+  }
+}
+
+function failed(error: unknown, cause: unknown) {
+  const data = failureOf(error);
+  return new ORPCError('FAILED', { message: data.message, data, defined: true, cause });
+}

@@ -1,0 +1,159 @@
+/** Finds the store and the cluster that a request means, and lists what the store has of that cluster. */
+import { type BackupNote, locationOf, readBackupName } from '../../../../../cluster-node/contract/backups.ts';
+import type { NamedPiece } from '../../../../../cluster-node/contract/pieces.ts';
+import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import type { ReplayRequest } from '../../../../contract/restore.ts';
+import { FailureError } from '../../../state/failures/failure.ts';
+import { utcTime } from '../../../state/failures/pure/wording.ts';
+import type { StoredCluster } from '../../../state/store/records.ts';
+import type { BackupPlace } from '../../backup/places.ts';
+import { listEach, placeAt, placesOf, reasonOf, type ScheduledParts } from '../../backup/scheduled.ts';
+import { adviceFor } from '../../backup/store-advice.ts';
+import { generationAt, type Holdings } from './pure/route.ts';
+
+/** Hosts need not share a folder, so a store may be in several places, and a file in each of them. */
+export type Placed<T> = T & { readonly place: BackupPlace };
+
+export interface Stored extends Holdings<Placed<BackupNote>, Placed<NamedPiece>> {
+  readonly clusterName: string;
+  readonly location: string;
+  /** Sentences on the places that could not be read. */
+  readonly unknown: readonly string[];
+}
+
+interface Store {
+  readonly location: string;
+  readonly places: readonly BackupPlace[];
+  /** The known cluster whose settings name it. */
+  readonly owner?: StoredCluster;
+}
+
+/** Throws FailureError `noStore`, `whichCluster`, `notFound`, `folderNotRead`, and those of `placeAt`. */
+export async function findStored(parts: ScheduledParts, given: ReplayRequest): Promise<Stored> {
+  const request = withoutBackupName(given);
+  const store = await storeOf(parts, request);
+  const listings = await listEach(store.places, null);
+  const [failed, read] = [listings.filter((one) => one.reason !== null), listings.filter((one) => one.reason === null)];
+  const [first] = failed;
+  if (first !== undefined && read.length === 0)
+    throw notRead(first.place, first.reason ?? '', adviceFor(first.lack, store.owner?.name));
+  const notes = read.flatMap(({ place, notes: found }) => found.map((note) => ({ ...note, place })));
+  const unknown = failed.map(
+    ({ place, reason }) => `${place.location} could not be read, and may have more: ${reason}.`,
+  );
+  const candidates = await Promise.all(
+    clustersMeant(parts, { request, store, notes }).map(async (backups): Promise<Stored> => {
+      const [{ clusterId, clusterName }] = backups;
+      const pieces = await Promise.all(read.map(({ place }) => piecesAt(place, clusterId)));
+      return { clusterName, location: store.location, backups, pieces: pieces.flat(), unknown };
+    }),
+  );
+  // A cluster that was restored after the loss of its hosts often has the name and the store of the lost one.
+  const fitting = candidates.filter((one) => candidates.length === 1 || generationAt(request.target, one).length > 0);
+  if (fitting[0] !== undefined && fitting.length === 1) return fitting[0];
+  throw whichCluster(
+    store,
+    candidates.map(({ backups }) => backups),
+  );
+}
+
+/** The name or location of a backup stands for its cluster and its place. */
+function withoutBackupName(request: ReplayRequest): ReplayRequest {
+  const [, from, name = ''] = /^(?:(.+)[\\/])?([^\\/]+)$/.exec(request.from ?? '') ?? [];
+  const backup = readBackupName(name);
+  return backup === null ? request : { ...request, from, cluster: request.cluster ?? backup.clusterId };
+}
+
+async function storeOf(parts: ScheduledParts, { from, login, cluster, into }: ReplayRequest): Promise<Store> {
+  const known = parts.store.listClusters();
+  const locationIn = ({ duties }: StoredCluster) => duties?.backups?.store && locationOf(duties.backups.store);
+  const named = [cluster, into].flatMap((one) =>
+    known.filter(({ name, clusterId }) => [name, clusterId].includes(one ?? '')),
+  );
+  const ofOwner = async (owner: StoredCluster, location: string) => {
+    const places = (await placesOf(parts, owner)).filter(({ kind }) => kind !== 'host');
+    return { location, places, owner };
+  };
+  if (from !== undefined) {
+    const location = from.replace(/(?<=.)\/+$/, '');
+    const hasLogin = (one: StoredCluster) => one.duties?.backups?.store?.kind === 's3' && locationIn(one) === location;
+    const owner = login === undefined ? [...named, ...known].find(hasLogin) : undefined;
+    return owner ? ofOwner(owner, location) : { location, places: [placeAt(parts, from, login)] };
+  }
+  const [owner, other] = named[0] || cluster !== undefined ? named.slice(0, 1) : known.filter(locationIn);
+  const location = owner && locationIn(owner);
+  if (other !== undefined)
+    throw new FailureError({
+      kind: 'whichCluster',
+      message: `Several clusters send backups to a store: ${listed(known.filter(locationIn).map(({ name }) => name))}.`,
+      nextStep: 'Say whose data you want.',
+    });
+  if (owner !== undefined && location !== undefined)
+    return login === undefined ? ofOwner(owner, location) : { location, places: [placeAt(parts, location, login)] };
+  throw new FailureError({
+    kind: 'noStore',
+    message: owner
+      ? `${owner.name} sends its backups to no store, and only a store gets the log. Nothing was changed.`
+      : `This console knows no store of ${cluster ?? 'any cluster'}. Nothing was changed.`,
+    nextStep:
+      'Give the place of the store: https://HOST[:PORT]/BUCKET[/PREFIX], HOST:/FOLDER, or a folder on this computer. If there is none, restore a backup.',
+  });
+}
+
+type Backups = [Placed<BackupNote>, ...Placed<BackupNote>[]];
+
+/** The backups of each cluster that may be meant. Several have one name. */
+function clustersMeant(
+  parts: ScheduledParts,
+  { request, store, notes }: { request: ReplayRequest; store: Store; notes: readonly Placed<BackupNote>[] },
+): Backups[] {
+  const all = [...Map.groupBy(notes, ({ clusterId }) => clusterId).values()] as Backups[];
+  const called = (wanted: string | undefined) => {
+    const known = parts.store.listClusters().find(({ name }) => name === wanted);
+    const byId = all.filter(([{ clusterId }]) => clusterId === (known?.clusterId ?? wanted));
+    // Nobody has pointed to this store, so a namesake in it is not what they mean.
+    const mayBeNamesake = byId.length === 0 && (known === undefined || request.from !== undefined);
+    return mayBeNamesake ? all.filter(([{ clusterName }]) => clusterName === wanted) : byId;
+  };
+  const wanted = request.cluster ?? (request.from === undefined ? store.owner?.name : undefined);
+  const found = called(wanted ?? request.into);
+  if (found.length > 0) return found;
+  if (wanted === undefined && new Set(notes.map(({ clusterName }) => clusterName)).size === 1) return all;
+  if (wanted === undefined && all.length > 0) throw whichCluster(store, all);
+  throw new FailureError({
+    kind: 'notFound',
+    message: `${store.location} has no backup${wanted === undefined ? '' : ` of ${wanted}`}.${all.length === 0 ? '' : ` It has those of ${sayClusters(all)}.`} Nothing was changed.`,
+    nextStep: 'Check the place and the name. A moment can be restored from the first backup on.',
+  });
+}
+
+async function piecesAt(place: BackupPlace, clusterId: string): Promise<Placed<NamedPiece>[]> {
+  const pieces = await place.listPieces(clusterId).catch((error: unknown) => {
+    throw notRead(place, reasonOf(error));
+  });
+  return pieces.map((piece) => ({ ...piece, place }));
+}
+
+export function notRead({ location }: BackupPlace, reason: string, advice?: ReturnType<typeof adviceFor>) {
+  return new FailureError({
+    kind: 'folderNotRead',
+    message: `${location} cannot be read: ${reason}. Nothing was changed.`,
+    nextStep: 'Check the place and the login, then try again.',
+    ...advice,
+  });
+}
+
+function sayClusters(clusters: readonly (readonly BackupNote[])[]): string {
+  const newest = clusters.flatMap((notes) => notes.toSorted((a, b) => b.createdAtUnixMs - a.createdAtUnixMs)[0] ?? []);
+  return listed(
+    newest.map((one) => `${one.clusterName} (${one.clusterId}, last backup ${utcTime(one.createdAtUnixMs)})`),
+  );
+}
+
+function whichCluster({ location }: Store, clusters: readonly (readonly BackupNote[])[]): FailureError {
+  return new FailureError({
+    kind: 'whichCluster',
+    message: `${location} has the backups of several clusters: ${sayClusters(clusters)}. Nothing was changed.`,
+    nextStep: 'Say whose data you want. If their names are equal, give the id.',
+  });
+}

@@ -1,0 +1,94 @@
+/** Makes an ordinary backup of a moment in a cluster's past. Both kinds of restore then take it like any other. */
+import { createReadStream, existsSync } from 'node:fs';
+import { mkdir, open, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { BackupManifest } from '../../../../contract/backup.ts';
+import type { ReplayEvent, ReplayedBackup, ReplayRequest } from '../../../../contract/restore.ts';
+import { BackupWriter } from '../../backup/backup-file.ts';
+import { failsToWrite } from '../../backup/backup-place.ts';
+import type { Fetched } from '../../backup/fetched.ts';
+import type { ScheduledParts } from '../../backup/scheduled.ts';
+import type { ClusterContext } from '../../install/host/context.ts';
+import { begunBy, noteReplay } from './begun.ts';
+import type { Progress, Work } from './fetch.ts';
+import { findStored } from './find-store.ts';
+import { type Description, reach } from './reach.ts';
+
+const TOLD_EVERY_MS = 250;
+/** Whoever looks for the right moment tries many, and each is as large as the data. */
+const KEPT_RESULTS = 3;
+
+export type MomentParts = ScheduledParts & Pick<ClusterContext, 'seeds'> & { readonly fetched: Fetched };
+
+export class Moments {
+  readonly #parts: MomentParts;
+  readonly #results: string[] = [];
+
+  constructor(parts: MomentParts) {
+    this.#parts = parts;
+  }
+
+  /** The work stops, and its files are deleted, when the caller leaves. Throws like `findStored` and `reach`. */
+  async *replay(request: ReplayRequest, left?: AbortSignal): AsyncGenerator<ReplayEvent, void, void> {
+    const ended = new AbortController();
+    const signal = AbortSignal.any([ended.signal, ...(left ? [left] : [])]);
+    let progress = (): Progress => ({ text: 'listing the store', fraction: null });
+    const show: Work['show'] = (next) => (progress = next);
+    const { identity = '' } = request;
+    const made = this.#parts.fetched.inFolder((folder) => this.#make(request, { folder, identity, signal, show }));
+    const settled = made.then(Boolean, () => true);
+    try {
+      do yield { kind: 'progress', ...progress() };
+      while (!(await Promise.race([settled, sleep(TOLD_EVERY_MS, false)])));
+      yield { kind: 'done', ...(await made) };
+    } finally {
+      ended.abort();
+    }
+  }
+
+  async #make(request: ReplayRequest, work: Work): Promise<ReplayedBackup> {
+    const parts = this.#parts;
+    const path = join(work.folder, 'moment.backup');
+    const begun = begunBy(parts, request);
+    if (begun !== null && existsSync(begun.seedPath))
+      return this.#keep(path, await writeBackup({ snapshot: begun.seedPath, path }, begun.manifest, work));
+    // Such a restore is known by its name, and reads no file.
+    if (begun?.isOnHosts) return this.#keep(path, begun.manifest);
+    const { target } = begun ?? request;
+    const [folder, snapshot] = [join(work.folder, 'work'), join(work.folder, 'snapshot')];
+    const stored = await findStored(parts, { ...request, target });
+    await mkdir(folder, { mode: 0o700 });
+    const description = await reach(stored, { resources: parts.resources, target, to: snapshot }, { ...work, folder });
+    await rm(folder, { recursive: true });
+    const manifest = await writeBackup({ snapshot, path }, description, work);
+    await rm(snapshot);
+    noteReplay(parts, { ...request, target }, manifest);
+    return this.#keep(path, manifest);
+  }
+
+  async #keep(path: string, manifest: BackupManifest): Promise<ReplayedBackup> {
+    this.#results.unshift(dirname(path));
+    // Windows refuses while a restore reads the file, which then goes after its hour.
+    for (const old of this.#results.splice(KEPT_RESULTS))
+      await rm(old, { recursive: true, force: true }).catch(() => undefined);
+    return { path, name: `revision ${manifest.revision} of ${manifest.clusterId}`, manifest };
+  }
+}
+
+async function writeBackup(
+  { snapshot, path }: { snapshot: string; path: string },
+  description: Description,
+  { signal, show }: Work,
+): Promise<BackupManifest> {
+  show(() => ({ text: 'writing the result', fraction: null }));
+  const file = await open(path, 'w', 0o600).catch(failsToWrite(path));
+  try {
+    const writer = new BackupWriter(file);
+    for await (const bytes of createReadStream(snapshot, { highWaterMark: 1 << 20, signal }))
+      await writer.add(bytes as Buffer).catch(failsToWrite(path));
+    return await writer.finish(description).catch(failsToWrite(path));
+  } finally {
+    await file.close();
+  }
+}

@@ -1,0 +1,103 @@
+import { expect, test } from 'vitest';
+import type { Piece } from '../../../../../../cluster-node/contract/pieces.ts';
+import type { RestoreTarget } from '../../../../../../cluster-node/contract/replay.ts';
+import { type Holdings, routeTo } from './route.ts';
+
+const [FIRST, SECOND] = ['c-abcd1234', 'c-abcd1234/2/500'];
+const RAISED = 1000;
+const revisionOf = (slot: number, generationId: string) => slot + (generationId === FIRST ? 0 : RAISED);
+
+/** Times are in minutes, and each slot makes a revision. */
+const backup = (minute: number, slot: number, generationId = FIRST) => ({
+  name: `backup at ${minute}`,
+  createdAtUnixMs: minute * 60_000,
+  slot,
+  revision: revisionOf(slot, generationId),
+  generationId,
+});
+const piece = (minute: number, [firstSlot, lastSlot]: [number, number], generationId = FIRST): Piece => ({
+  generationId,
+  firstSlot,
+  lastSlot,
+  revision: revisionOf(lastSlot, generationId),
+  untilUnixMs: minute * 60_000,
+});
+const time = (minute: number) => ({ kind: 'time', atUnixMs: minute * 60_000 }) as const;
+const revision = (number: number) => ({ kind: 'revision', revision: number }) as const;
+const latest = { kind: 'latest' } as const;
+
+/** The store was away from minute 4 to 6, and a restore came after minute 8. */
+const store = {
+  backups: [backup(1, 10), backup(2.5, 25), backup(6, 60), backup(10, 30, SECOND)],
+  pieces: [
+    piece(2, [5, 20]),
+    piece(3, [21, 30]),
+    piece(4, [31, 40]),
+    piece(7, [55, 70]),
+    piece(8, [71, 70]),
+    piece(11, [31, 40], SECOND),
+  ],
+};
+
+function way(target: RestoreTarget, all: Holdings = store, usable = all) {
+  const found = routeTo(target, { all, usable });
+  return found.kind === 'route'
+    ? [found.backup.name, ...found.pieces.map(({ lastSlot }) => lastSlot)]
+    : [found.kind, found.before?.revision, found.after?.revision];
+}
+
+test.for<[RestoreTarget, unknown[]]>([
+  [revision(10), ['backup at 1']],
+  [revision(20), ['backup at 1', 20]],
+  [revision(21), ['backup at 1', 20, 30]],
+  [revision(35), ['backup at 2.5', 30, 40]],
+  [revision(1031), ['backup at 10', 40]],
+  [time(1.5), ['backup at 1', 20]],
+  [time(1.9), ['backup at 1', 20, 30]],
+  [time(4), ['backup at 2.5', 30, 40]],
+  [time(7.5), ['backup at 6', 70]],
+  [time(10.5), ['backup at 10', 40]],
+  [latest, ['backup at 10', 40]],
+  [revision(9), ['beforeFirst', undefined, 10]],
+  [time(0.5), ['beforeFirst', undefined, 10]],
+  [revision(57), ['logMissing', 40, 60]],
+  [time(5), ['logMissing', 40, 60]],
+  [revision(71), ['newGeneration', 70, 1030]],
+  [time(9), ['newGeneration', 70, 1030]],
+  [revision(1041), ['afterLast', 1040, undefined]],
+  [time(12), ['afterLast', 1040, undefined]],
+])('%j leads to %j', ([target, expected]) => {
+  expect(way(target)).toEqual(expected);
+});
+
+test('an older backup stands in for a bad one, as far as the pieces reach', () => {
+  const usable = { ...store, backups: store.backups.slice(0, 1) };
+  expect(way(revision(35), store, usable)).toEqual(['backup at 1', 20, 30, 40]);
+  expect(way(revision(65), store, usable)).toEqual(['logMissing', 40, undefined]);
+});
+
+test('the latest moment is refused if its piece is bad, and does not become an earlier one', () => {
+  expect(way(latest, store, { ...store, pieces: store.pieces.slice(0, -1) })).toEqual(['logMissing', 1030, undefined]);
+});
+
+test('a recovery counts before the lost majority that went on beside it', () => {
+  const both = { ...store, pieces: [...store.pieces, piece(12, [71, 80])] };
+  expect([way(time(10.5), both), way(latest, both)]).toEqual([
+    ['backup at 10', 40],
+    ['backup at 10', 40],
+  ]);
+});
+
+test('a generation that was abandoned is not the latest', () => {
+  const abandoned = { ...store, pieces: [...store.pieces.slice(0, -1), piece(12, [71, 80])] };
+  expect(way(latest, abandoned)).toEqual(['backup at 6', 70, 80]);
+});
+
+test('the backup of an earlier release gives only its own revision', () => {
+  const old = { backups: [{ name: 'old', createdAtUnixMs: 0, revision: 7 }], pieces: [] };
+  expect([way(revision(7), old), way(latest, old), way(time(1), old)]).toEqual([
+    ['old'],
+    ['old'],
+    ['noLog', 7, undefined],
+  ]);
+});

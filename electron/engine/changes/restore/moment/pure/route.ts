@@ -1,0 +1,127 @@
+/** Chooses the backup and the pieces of one cluster that lead to a target. */
+import type { BackupNote } from '../../../../../../cluster-node/contract/backups.ts';
+import { parseGenerationId } from '../../../../../../cluster-node/contract/generation.ts';
+import { piecesAfter } from '../../../../../../cluster-node/contract/periods.ts';
+import type { Piece } from '../../../../../../cluster-node/contract/pieces.ts';
+import type { RestoreTarget } from '../../../../../../cluster-node/contract/replay.ts';
+
+/** A write has the time at which it arrived, and may be chosen this much later. */
+const IN_FLIGHT_MS = 10_000;
+
+type Note = Pick<BackupNote, 'name' | 'createdAtUnixMs' | 'revision' | 'slot' | 'generationId'>;
+
+export interface Holdings<B extends Note = Note, P extends Piece = Piece> {
+  readonly backups: readonly B[];
+  readonly pieces: readonly P[];
+}
+
+/** Where a log had come to at some time. Each backup and each piece tells one. */
+export interface Mark {
+  readonly generationId: string;
+  readonly atUnixMs: number;
+  readonly revision: number;
+  readonly slot: number;
+}
+
+export interface Route<B, P> {
+  readonly kind: 'route';
+  readonly backup: B;
+  readonly pieces: readonly P[];
+  /** The first mark that is not before the target. */
+  readonly end: Mark;
+}
+
+export interface NoRoute {
+  readonly kind: 'beforeFirst' | 'afterLast' | 'logMissing' | 'newGeneration' | 'noLog';
+  /** The nearest moments that can be restored. */
+  readonly before: Mark | null;
+  readonly after: Mark | null;
+}
+
+/** The backup of an earlier release names no generation, and stands alone. */
+function markOfBackup({ name, generationId = name, createdAtUnixMs, revision, slot = 0 }: Note): Mark {
+  return { generationId, atUnixMs: createdAtUnixMs, revision, slot };
+}
+
+function markOfPiece({ generationId, untilUnixMs, revision, lastSlot }: Piece): Mark {
+  return { generationId, atUnixMs: untilUnixMs, revision, slot: lastSlot };
+}
+
+const inLog = (a: Mark, b: Mark) => a.slot - b.slot || a.atUnixMs - b.atUnixMs;
+
+/** Negative: the mark is before the target. */
+function compared(mark: Mark, target: RestoreTarget): number {
+  if (target.kind === 'latest') return -1;
+  return target.kind === 'time' ? mark.atUnixMs - target.atUnixMs : mark.revision - target.revision;
+}
+
+/** The marks of the generation that served at the target, in the order of its log. Empty: none is known to have. */
+export function generationAt(target: RestoreTarget, { backups, pieces }: Holdings): Mark[] {
+  const marks = [...backups.map(markOfBackup), ...pieces.map(markOfPiece)].sort(inLog);
+  const lastUnixMs = marks.reduce((last, { atUnixMs }) => Math.max(last, atUnixMs), 0);
+  // A generation that was abandoned has a high number, but took no write, and the one before it went on.
+  const mayBeLatest = (own: Mark[]) =>
+    own[0]?.slot !== own.at(-1)?.slot || own.some(({ atUnixMs }) => atUnixMs === lastUnixMs);
+  const includesTarget = (own: Mark[]) =>
+    own.some((mark) => compared(mark, target) <= 0) && own.some((mark) => compared(mark, target) >= 0);
+  const generations = [...Map.groupBy(marks, ({ generationId }) => generationId)]
+    .filter(([, own]) => (target.kind === 'latest' ? mayBeLatest(own) : includesTarget(own)))
+    .map(([id, own]) => ({ ...parseGenerationId(id), own, lastUnixMs: own.at(-1)?.atUnixMs ?? 0 }));
+  // A lost majority may have gone on beside its recovery, which supersedes it.
+  generations.sort(
+    (a, b) => a.number - b.number || a.startedAtUnixMs - b.startedAtUnixMs || a.lastUnixMs - b.lastUnixMs,
+  );
+  return generations.at(-1)?.own ?? [];
+}
+
+/** `usable` is `all` without the files that were found to be bad. They still tell which generation and slot are meant. */
+export function routeTo<B extends Note, P extends Piece>(
+  target: RestoreTarget,
+  { all, usable }: { readonly all: Holdings; readonly usable: Holdings<B, P> },
+): Route<B, P> | NoRoute {
+  const marks = generationAt(target, all);
+  const end = target.kind === 'latest' ? marks.at(-1) : marks.find((mark) => compared(mark, target) >= 0);
+  const backup = end && baseOf(target, end.generationId, usable);
+  if (end === undefined || backup === undefined) return noRoute(target, { all, usable });
+  const row = piecesAfter(backup, usable.pieces);
+  const start = markOfBackup(backup);
+  // Several pieces may have the entry that makes a revision.
+  const isEnough = (mark: Mark) => (target.kind === 'revision' ? compared(mark, target) >= 0 : mark.slot >= end.slot);
+  const steps = [start, ...row.map(markOfPiece)];
+  const needed = steps.findIndex(isEnough);
+  if (needed === -1) return noRoute(target, { all, usable });
+  const settledAt = target.kind === 'time' ? target.atUnixMs + IN_FLIGHT_MS : 0;
+  const settled = steps.findIndex((mark, at) => at >= needed && mark.atUnixMs >= settledAt);
+  // An idle cluster sends many pieces without news.
+  const hasNews = (piece: Piece, at: number) => piece.lastSlot > (steps[at]?.slot ?? 0);
+  return { kind: 'route', backup, pieces: row.slice(0, settled === -1 ? undefined : settled).filter(hasNews), end };
+}
+
+/** No older backup gets further, because it needs the same pieces and more. */
+function baseOf<B extends Note>(target: RestoreTarget, generationId: string, { backups }: Holdings<B>): B | undefined {
+  return backups
+    .filter((one) => markOfBackup(one).generationId === generationId && compared(markOfBackup(one), target) <= 0)
+    .sort((a, b) => inLog(markOfBackup(b), markOfBackup(a)))[0];
+}
+
+function noRoute(target: RestoreTarget, { all, usable }: Record<'all' | 'usable', Holdings>): NoRoute {
+  const starts = usable.backups.map(markOfBackup);
+  const ends = [...new Set(starts.map(({ generationId }) => generationId))].flatMap((generationId) => {
+    const base = baseOf(target, generationId, usable);
+    const last = base && piecesAfter(base, usable.pieces).at(-1);
+    return last ? markOfPiece(last) : base ? markOfBackup(base) : [];
+  });
+  const inOrder = (a: Mark, b: Mark) =>
+    target.kind === 'revision' ? a.revision - b.revision : a.atUnixMs - b.atUnixMs;
+  const before =
+    ends
+      .filter((mark) => compared(mark, target) < 0)
+      .sort(inOrder)
+      .at(-1) ?? null;
+  const after = starts.filter((mark) => compared(mark, target) > 0).sort(inOrder)[0] ?? null;
+  const isInGeneration = generationAt(target, all).some(({ generationId }) => generationId === before?.generationId);
+  const hasLater = after !== null || all.pieces.some((piece) => compared(markOfPiece(piece), target) >= 0);
+  if (before === null) return { kind: 'beforeFirst', before, after };
+  if (all.pieces.length === 0) return { kind: 'noLog', before, after };
+  return { kind: isInGeneration ? 'logMissing' : hasLater ? 'newGeneration' : 'afterLast', before, after };
+}

@@ -1,0 +1,111 @@
+/** Reaches a target with what a store has. A file that turns out to be bad is left out, and the way is chosen again. */
+import { join } from 'node:path';
+import type { BackupNote } from '../../../../../cluster-node/contract/backups.ts';
+import type { NamedPiece } from '../../../../../cluster-node/contract/pieces.ts';
+import type { ReplayOutcome, RestoreTarget } from '../../../../../cluster-node/contract/replay.ts';
+import type { BackupManifest } from '../../../../contract/backup.ts';
+import type { EngineResources } from '../../../state/computer/resources.ts';
+import { needsIdentity } from '../../backup/age.ts';
+import { fetchPieces, fetchSnapshot, type Trouble, type Work } from './fetch.ts';
+import { notRead, type Placed, type Stored } from './find-store.ts';
+import { type Flaw, noSuchMoment, notRecorded, sayFlaw } from './pure/refusals.ts';
+import { type Route, routeTo } from './pure/route.ts';
+import { runReplay } from './replay-process.ts';
+
+/** After so many files, it is the store that fails. */
+const MOST_UNREAD = 3;
+const MOST_DOUBTS = 10;
+
+type File = Placed<BackupNote | NamedPiece>;
+type Way = Route<Placed<BackupNote>, Placed<NamedPiece>>;
+type SnapshotOf = (backup: Placed<BackupNote>, to: string) => ReturnType<typeof fetchSnapshot>;
+export type Description = Omit<BackupManifest, 'snapshotBytes' | 'snapshotSha256'>;
+
+interface Order {
+  readonly resources: EngineResources;
+  readonly target: RestoreTarget;
+  /** The snapshot file to write. */
+  readonly to: string;
+}
+
+type Attempt =
+  | Extract<ReplayOutcome, { kind: 'notRecorded' }>
+  | (Extract<ReplayOutcome, { kind: 'reached' }> & { readonly nodeVersion: string })
+  /** `trouble` null: the file is good, but not for this target. */
+  | { readonly kind: 'leaveOut'; readonly file: File; readonly trouble: Trouble | null };
+
+/** Throws FailureError `noSuchMoment`, `badBackup`, `badPiece`, `identityNeeded`, `folderNotRead`, `notReplayed`. */
+export async function reach(all: Stored, order: Order, work: Work): Promise<Description> {
+  const { target } = order;
+  const wanted = { clusterName: all.clusterName, target };
+  const leftOut = new Set<File>();
+  /** By name, because each host may show the same file. */
+  const flaws = new Map<string, Flaw>();
+  const unread = new Set<string>();
+  // A bad piece must not make a large backup cross a thin line again.
+  let last: { backup: File; content: ReturnType<typeof fetchSnapshot> } | undefined;
+  const snapshotOf: SnapshotOf = (backup, to) =>
+    (last = last?.backup === backup ? last : { backup, content: fetchSnapshot(backup, to, work) }).content;
+  for (;;) {
+    const kept = <T extends File>(files: readonly T[]) => files.filter((one) => !leftOut.has(one));
+    const way = routeTo(target, { all, usable: { backups: kept(all.backups), pieces: kept(all.pieces) } });
+    if (way.kind !== 'route') throw noSuchMoment(wanted, way, [...flaws.values()]);
+    const result = await attempt(way, { ...order, snapshotOf }, work);
+    if (result.kind === 'notRecorded') throw notRecorded(wanted, result.revision);
+    if (result.kind === 'reached') {
+      const { slot, revision, pieces, revisionAtUnixMs, nodeVersion } = result;
+      const { clusterId, clusterName, nodeName, name: backup } = way.backup;
+      const doubts = [
+        ...all.unknown,
+        ...[...flaws.values()].map((flaw) => `The moment was reached although ${sayFlaw(flaw)}.`),
+      ];
+      const madeAtUnixMs = target.kind === 'revision' ? revisionAtUnixMs : null;
+      const createdAtUnixMs = target.kind === 'time' ? target.atUnixMs : (madeAtUnixMs ?? way.end.atUnixMs);
+      const replayed = { from: all.location, backup, pieces, revisionAtUnixMs, doubts: doubts.slice(0, MOST_DOUBTS) };
+      const origin = { clusterId, clusterName, nodeName, nodeVersion };
+      return { formatVersion: 1, ...origin, slot, revision, createdAtUnixMs, replayed };
+    }
+    const { file, trouble } = result;
+    leftOut.add(file);
+    if (trouble === null) continue;
+    if (trouble.isUnread && unread.add(file.name).size >= MOST_UNREAD) throw notRead(file.place, trouble.reason);
+    const location = `${file.place.location}/${file.name}`;
+    flaws.set(file.name, { kind: 'lastSlot' in file ? 'badPiece' : 'badBackup', location, reason: trouble.reason });
+  }
+}
+
+async function attempt(
+  { backup, pieces }: Way,
+  order: Order & { snapshotOf: SnapshotOf },
+  work: Work,
+): Promise<Attempt> {
+  const { resources, target, to, snapshotOf } = order;
+  const { folder, identity, signal, show } = work;
+  const encrypted = [backup, ...pieces].find(({ isEncrypted }) => isEncrypted);
+  if (encrypted !== undefined && identity === '') throw needsIdentity(encrypted.name);
+  const snapshot = join(folder, 'snapshot');
+  const content = await snapshotOf(backup, snapshot);
+  if ('reason' in content) return { kind: 'leaveOut', file: backup, trouble: content };
+  const files = await fetchPieces(pieces, work);
+  if ('reason' in files) return { kind: 'leaveOut', file: pieces[files.index] ?? backup, trouble: files };
+  const entries = (pieces.at(-1)?.lastSlot ?? content.slot) - content.slot;
+  show(() => ({ text: 'loading the backup', fraction: null }));
+  const onSlot = (slot: number) => {
+    const done = slot - content.slot;
+    const text = `replaying the log: ${done.toLocaleString('en-US')} of ${entries.toLocaleString('en-US')} entries`;
+    show(() => ({ text, fraction: done / entries }));
+  };
+  const outcome = await runReplay(resources, { snapshot, files, identity, target, to }, { signal, onSlot });
+  switch (outcome.kind) {
+    case 'snapshotTooLate':
+      return { kind: 'leaveOut', file: backup, trouble: null };
+    case 'badSnapshot':
+      return { kind: 'leaveOut', file: backup, trouble: { reason: outcome.reason } };
+    case 'badPiece':
+      return { kind: 'leaveOut', file: pieces[outcome.index] ?? backup, trouble: outcome };
+    case 'notRecorded':
+      return outcome;
+    case 'reached':
+      return { ...outcome, nodeVersion: 'nodeVersion' in content ? content.nodeVersion : '' };
+  }
+}
