@@ -1,5 +1,5 @@
 /** Selects a backup, on this computer or in a store, and has the engine fetch and decrypt it. */
-import { skipToken, useMutation, useQuery } from '@tanstack/react-query';
+import { skipToken, useQuery } from '@tanstack/react-query';
 import { FileArchive } from 'lucide-react';
 import { useState } from 'react';
 import { formatBytes } from '../../../cluster-node/contract/wording.ts';
@@ -9,11 +9,10 @@ import { calls } from '../../state/calls.ts';
 import { Busy } from '../../ui/busy.tsx';
 import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
-import { TextField } from '../../ui/field.tsx';
 import { Segmented } from '../../ui/segmented.tsx';
 import { formatCount, formatDateTime } from '../../words/format.ts';
 import { type FolderSeen, FolderView, Line, useFolder } from './folder-view.tsx';
-import { loginOf, NO_LOGIN, S3Fields } from './s3-fields.tsx';
+import { IdentityField, PlaceFields, usePlace } from './place-fields.tsx';
 
 type Picked = Omit<FetchRequest, 'identity'>;
 
@@ -63,29 +62,11 @@ function Local({ folder, picked, pick }: Pick<BackupSource, 'picked' | 'pick'> &
 }
 
 function Stored({ picked, pick }: Pick<BackupSource, 'picked' | 'pick'>) {
-  const [location, setLocation] = useState('');
-  const [typed, setTyped] = useState(NO_LOGIN);
-  const listing = useMutation(calls.backups.stored.mutationOptions());
-  const isS3 = /^https?:\/\//.test(location.trim());
-  const isWhole = location.trim() !== '' && (!isS3 || (typed.accessKey !== '' && typed.secretKey !== ''));
+  const place = usePlace();
+  const { listing } = place;
   return (
     <>
-      <TextField
-        label="Place"
-        hint="https://HOST[:PORT]/BUCKET[/PREFIX] for S3, or HOST:/FOLDER for a host of the fleet"
-        value={location}
-        onChange={(event) => setLocation(event.target.value)}
-      />
-      {isS3 && <S3Fields typed={typed} onChange={setTyped} />}
-      <Button
-        needsEngine
-        className="justify-self-start"
-        disabled={!isWhole || listing.isPending}
-        onClick={() => listing.mutate({ location: location.trim(), ...(isS3 && { login: loginOf(typed) }) })}
-      >
-        {listing.isPending ? 'Looking…' : 'List its backups'}
-      </Button>
-      <FailureNote failure={listing.error} />
+      <PlaceFields place={place} verb="List its backups" />
       {listing.isSuccess && (
         <ul className="max-h-56 overflow-y-auto rounded-lg border border-line bg-bg" aria-label="Backups there">
           {listing.data.backups.map(({ path, clusterName, createdAtUnixMs, revision, fileBytes, isEncrypted }) => (
@@ -112,15 +93,7 @@ export function SourceProgress({ source, failure }: { source: BackupSource; fail
   return (
     <>
       {failure && <OfferKey source={source} />}
-      {isEncrypted && (
-        <TextField
-          label="Secret key of age"
-          type="password"
-          hint="It begins with AGE-SECRET-KEY-. It is not kept, and no host gets it."
-          value={identity}
-          onChange={(event) => setIdentity(event.target.value)}
-        />
-      )}
+      {isEncrypted && <IdentityField value={identity} onChange={setIdentity} />}
       {opened.isFetching && <Busy>Fetching the backup…</Busy>}
       <FailureNote failure={opened.error} />
     </>

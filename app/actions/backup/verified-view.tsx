@@ -7,6 +7,7 @@ import { calls } from '../../state/calls.ts';
 import { Busy } from '../../ui/busy.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { formatCount, formatDateTime, plural } from '../../words/format.ts';
+import { formatMoment } from './moment-picker.tsx';
 
 /** `path` null: no file is selected. */
 export function useVerified(path: string | null): UseQueryResult<BackupContent> {
@@ -26,7 +27,19 @@ function originOf(content: BackupContent): Line[] {
     const counts = `${plural(auth.users, 'user')}, ${plural(auth.roles, 'role')}`;
     return [...lines, ['authentication', `${auth.isEnabled ? 'on' : 'off'}; ${counts}`]];
   }
-  const { clusterName, clusterId, nodeName, nodeVersion, createdAtUnixMs, revision, slot } = content;
+  const { clusterName, clusterId, nodeName, nodeVersion, createdAtUnixMs, revision, slot, replayed } = content;
+  if (replayed !== undefined) {
+    const made =
+      replayed.revisionAtUnixMs === null
+        ? 'its time is not recorded'
+        : `made at ${formatMoment(replayed.revisionAtUnixMs)}`;
+    return [
+      ['cluster', `${clusterName} (${clusterId})`],
+      ['up to', `revision ${formatCount(revision)}, ${made}`],
+      ['from', `${replayed.backup} and ${plural(replayed.pieces, 'piece')} of log`],
+      ...(replayed.doubts.length === 0 ? [] : [['note', replayed.doubts.join(' ')] as const]),
+    ];
+  }
   return [
     ['cluster', `${clusterName} (${clusterId})`],
     ['taken', `${formatDateTime(createdAtUnixMs)} from ${nodeName}, version ${nodeVersion}`],
@@ -51,7 +64,10 @@ export function VerifiedView({ verified }: { verified: UseQueryResult<BackupCont
       data-testid="verified"
     >
       <p className="flex items-center gap-2 font-medium">
-        <CircleCheck aria-hidden className="size-4 text-ok" /> The backup is complete. Its SHA-256 matches.
+        <CircleCheck aria-hidden className="size-4 text-ok" />{' '}
+        {'replayed' in manifest
+          ? 'The moment was reached, and all checksums match.'
+          : 'The backup is complete. Its SHA-256 matches.'}
       </p>
       <dl className="mt-1.5 ml-6 grid grid-cols-[auto_1fr] gap-x-3 gap-y-0.5 text-xs">
         {lines.map(([term, value]) => (

@@ -19,6 +19,7 @@ import { VerifyDialog } from './verify-dialog.tsx';
 
 export function BackupsTab({ cluster }: { cluster: ClusterView }) {
   const { clusterId } = cluster;
+  const [isMomentOpen, setMomentOpen] = useState(false);
   return (
     <div className="grid gap-3.5 min-[1700px]:grid-cols-[minmax(0,1fr)_560px]">
       <div className="grid content-start gap-3.5">
@@ -44,6 +45,14 @@ export function BackupsTab({ cluster }: { cluster: ClusterView }) {
               onClick={() => openClusterDialog('restoreInPlace', clusterId)}
             />
             <WorkRow
+              title="Restore a moment"
+              verb="Restore"
+              danger
+              said="The same with the data of any time or revision that the log in the store reaches."
+              testId="backup-restore-moment"
+              onClick={() => setMomentOpen(true)}
+            />
+            <WorkRow
               title="Recover from a lost majority"
               verb="Recover"
               said="Shows what the disks that are left still hold. Then their nodes serve again, without the others."
@@ -54,6 +63,7 @@ export function BackupsTab({ cluster }: { cluster: ClusterView }) {
           </ul>
         </Card>
         <SetAsideCard cluster={cluster} />
+        {isMomentOpen && <RestoreFileDialog cluster={cluster} first="moment" onClose={() => setMomentOpen(false)} />}
       </div>
       <div className="col-span-full min-w-0">
         <LazyCharts cluster={cluster} only="data" />

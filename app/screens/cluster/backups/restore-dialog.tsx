@@ -1,7 +1,9 @@
 /** Restores a cluster in place: what would change, a typed confirmation, then the progress. */
-import type { ReactNode } from 'react';
+import { type ReactNode, useState } from 'react';
 import type { RestorePreview, RestoreSource } from '../../../../electron/contract/restore.ts';
 import { OfferKey, SourcePicker, SourceProgress, useBackupSource } from '../../../actions/backup/backup-source.tsx';
+import { ChosenMoment, KindSwitch, MomentPicker, type RestoreKind } from '../../../actions/backup/moment-picker.tsx';
+import { useMoment } from '../../../actions/backup/use-moment.ts';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { InOrder } from '../../../actions/in-order.tsx';
 import type { ClusterDialogProps } from '../../../actions/requests.ts';
@@ -9,22 +11,34 @@ import { calls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Objections } from '../../../ui/objections.tsx';
 
-/** `file`: the backup that is selected at first. Without it, that of an unfinished restore is. */
-export function RestoreFileDialog({ cluster, onClose, file }: ClusterDialogProps & { file?: string }) {
-  const unfinished = cluster.remedies?.find(({ command }) => command)?.command;
-  const chosen = useBackupSource(file ?? (unfinished?.kind === 'restore' ? unfinished.file : undefined));
-  const { path, picked } = chosen;
-  const source = path === null ? null : ({ kind: 'backup', path, name: picked?.from } as const);
+/** `file`: the backup that is selected at first. Without it, the source of an unfinished restore is. */
+export function RestoreFileDialog({
+  cluster,
+  onClose,
+  file,
+  first,
+}: ClusterDialogProps & { file?: string; first?: RestoreKind }) {
+  const command = cluster.remedies?.find((remedy) => remedy.command)?.command;
+  const unfinished = file === undefined && command?.kind === 'restore' ? command : null;
+  const isMoment = unfinished?.revision !== undefined;
+  const [kind, setKind] = useState(isMoment ? 'moment' : (first ?? 'backup'));
+  const chosen = useBackupSource(isMoment ? undefined : (file ?? unfinished?.file));
+  const moment = useMoment({ into: cluster, unfinished: unfinished?.revision, isShown: kind === 'moment' });
+  const { picked } = chosen;
+  const { path = null, name } = kind === 'moment' ? (moment.replayed ?? {}) : { path: chosen.path, name: picked?.from };
+  const source = path === null ? null : ({ kind: 'backup', path, name } as const);
+  const isChosen = (kind === 'moment' ? moment.replayed : picked) !== null;
   return (
     <RestoreDialog
       {...{ cluster, onClose, source }}
-      title={`Restore a backup into ${cluster.name}`}
+      title={`Restore a ${kind} into ${cluster.name}`}
       verb="Restore"
-      renderWayOut={() => <OfferKey source={chosen} />}
+      renderWayOut={() => kind === 'backup' && <OfferKey source={chosen} />}
     >
-      {picked === null ? (
-        <SourcePicker source={chosen} />
-      ) : (
+      {!isChosen && <KindSwitch value={kind} onChange={setKind} />}
+      {kind === 'moment' && (isChosen ? <ChosenMoment source={moment} /> : <MomentPicker source={moment} />)}
+      {kind === 'backup' && picked === null && <SourcePicker source={chosen} />}
+      {kind === 'backup' && picked !== null && (
         <>
           <p className="flex items-center gap-3">
             <code className="min-w-0 flex-1 font-mono text-xs [overflow-wrap:anywhere]">{picked.from}</code>

@@ -1,9 +1,11 @@
 /**
- * Creates a new cluster with the content of a backup: select and verify the file, then continue as for any new cluster.
+ * Creates a new cluster with the content of a backup or a moment: select and verify it, then continue as for any new cluster.
  */
 import { useState } from 'react';
 import { USUAL_REVISION_BUMP } from '../../../../electron/contract/backup.ts';
 import { SourcePicker, SourceProgress, useBackupSource } from '../../../actions/backup/backup-source.tsx';
+import { ChosenMoment, KindSwitch, MomentPicker, type RestoreKind } from '../../../actions/backup/moment-picker.tsx';
+import { useMoment } from '../../../actions/backup/use-moment.ts';
 import { useVerified, VerifiedView } from '../../../actions/backup/verified-view.tsx';
 import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { planPreview } from '../../../actions/rollout/apply.tsx';
@@ -18,19 +20,21 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
   const [hasFile, setHasFile] = useState(false);
   const [raises, setRaises] = useState(true);
   const source = useBackupSource();
-  const { path } = source;
+  const [kind, setKind] = useState<RestoreKind>('backup');
+  const moment = useMoment({ isShown: kind === 'moment' });
+  const path = kind === 'moment' ? (moment.replayed?.path ?? null) : source.path;
   const verified = useVerified(path);
   const hosts = useHosts();
   const form = useClusterForm();
   const description =
-    'The new cluster gets the keys, leases and users of a backup, or of a snapshot of etcd. The old cluster is not changed.';
+    'The new cluster gets the keys, leases and users of a backup, a moment, or a snapshot of etcd. The old cluster is not changed.';
   const frame = { onClose, size: 'lg', description } as const;
   if (!hasFile || path === null)
     return (
       <Dialog
         {...frame}
         open
-        title="Restore a backup"
+        title={`Restore a ${kind}`}
         buttons={[
           { label: 'Cancel', onClick: onClose },
           {
@@ -43,8 +47,10 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
         ]}
       >
         <div className="grid gap-3">
-          <SourcePicker source={source} />
-          <SourceProgress source={source} failure={verified.error} />
+          <KindSwitch value={kind} onChange={setKind} />
+          {kind === 'backup' && <SourcePicker source={source} />}
+          {kind === 'backup' && <SourceProgress source={source} failure={verified.error} />}
+          {kind === 'moment' && (moment.replayed ? <ChosenMoment source={moment} /> : <MomentPicker source={moment} />)}
           <VerifiedView verified={verified} />
           <CheckField
             label="Raise the revision and compact the history"
@@ -70,8 +76,8 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
           <>
             <PlanView plan={plan} />
             <p className="text-dim">
-              The content of {source.picked?.from} is also sent to each host. The plan is computed again when the
-              restore starts.
+              The content of {kind === 'moment' ? moment.replayed?.name : source.picked?.from} is also sent to each
+              host. The plan is computed again when the restore starts.
             </p>
           </>
         ),

@@ -1,0 +1,206 @@
+/** Selects a moment for a restore: its store, the periods that the store has, and a time or a revision. */
+import { History } from 'lucide-react';
+import { locationOf } from '../../../cluster-node/contract/backups.ts';
+import type { ScheduledBackups } from '../../../electron/contract/scheduled-backups.ts';
+import { engineNow } from '../../state/clock.ts';
+import { failureOf } from '../../state/failure.ts';
+import { Busy } from '../../ui/busy.tsx';
+import { Button } from '../../ui/button.tsx';
+import { FailureNote } from '../../ui/failure-note.tsx';
+import { SelectField, TextField } from '../../ui/field.tsx';
+import { Segmented } from '../../ui/segmented.tsx';
+import { formatClock, formatCount, formatDate } from '../../words/format.ts';
+import { Line } from './folder-view.tsx';
+import { IdentityField, PlaceFields } from './place-fields.tsx';
+import { type MomentSource, OTHER_PLACE, targetIn } from './use-moment.ts';
+
+export type RestoreKind = 'backup' | 'moment';
+
+export const formatMoment = (unixMs: number) => `${formatDate(unixMs)} ${formatClock(unixMs)}`;
+
+export function KindSwitch({ value, onChange }: { value: RestoreKind; onChange: (kind: RestoreKind) => void }) {
+  const options = [
+    { value: 'backup', label: 'A backup' },
+    { value: 'moment', label: 'A moment' },
+  ] as const;
+  return (
+    <div>
+      <Segmented label="What to restore" {...{ value, onChange, options }} />
+    </div>
+  );
+}
+
+export function MomentPicker({ source }: { source: MomentSource }) {
+  const { owners, ownerId, place, own, found, replay, progress } = source;
+  const stores = owners.flatMap(({ clusterId: value, name, backups }) =>
+    backups?.settings.store ? { value, label: `${name}: ${locationOf(backups.settings.store)}` } : [],
+  );
+  if (replay.isFetching)
+    return (
+      <div className="grid gap-2 py-4">
+        <div className="flex items-center gap-3">
+          <Busy className="flex-1">Nothing is changed yet: {progress?.text ?? 'beginning'}…</Busy>
+          <Button size="sm" onClick={source.reset}>
+            Stop
+          </Button>
+        </div>
+        <progress aria-label="Replay" className="h-2 w-full accent-accent" value={progress?.fraction ?? 0} />
+      </div>
+    );
+  return (
+    <>
+      {stores.length > 0 && (
+        <SelectField
+          label="Store"
+          value={ownerId}
+          onChange={(event) => source.setOwnerId(event.target.value)}
+          options={[...stores, { value: OTHER_PLACE, label: 'Another place…' }]}
+        />
+      )}
+      {ownerId === OTHER_PLACE && <PlaceFields place={place} verb="List its periods" />}
+      {own.isLoading && <Busy>Asking the store…</Busy>}
+      <FailureNote failure={own.error} />
+      {found !== undefined && <Periods found={found} source={source} />}
+      {(found !== undefined || ownerId !== OTHER_PLACE) && <TargetForm source={source} />}
+      <Refusal source={source} />
+    </>
+  );
+}
+
+/** A click takes a period's cluster and its end. */
+function Periods({ found, source }: { found: ScheduledBackups; source: MomentSource }) {
+  const { periods = [], backups, unknown } = found;
+  const hasSeveral = new Set(periods.map(({ clusterId }) => clusterId)).size > 1;
+  const nameOf = (id: string) => backups.find(({ clusterId }) => clusterId === id)?.clusterName ?? '';
+  return (
+    <div>
+      <p className="mb-1 text-xs font-medium text-dim">
+        Periods that can be restored{hasSeveral && '; select the cluster'}
+      </p>
+      <ul className="max-h-40 overflow-y-auto rounded-lg border border-line bg-bg" aria-label="Periods">
+        {periods.toReversed().map(({ clusterId, generationId, from, to }) => (
+          <Line
+            key={`${generationId} ${from.revision} ${from.atUnixMs}`}
+            icon={History}
+            isPicked={hasSeveral && clusterId === source.cluster}
+            onClick={() => {
+              source.pickCluster(clusterId);
+              source.setTyped({ kind: 'revision', text: String(to.revision) });
+            }}
+            aside={`${hasSeveral ? `${nameOf(clusterId)} (${clusterId}) · ` : ''}revisions ${formatCount(from.revision)} to ${formatCount(to.revision)}`}
+          >
+            {formatMoment(from.atUnixMs)} to{' '}
+            {formatDate(from.atUnixMs) === formatDate(to.atUnixMs)
+              ? formatClock(to.atUnixMs)
+              : formatMoment(to.atUnixMs)}
+          </Line>
+        ))}
+        {periods.length === 0 && (
+          <li className="px-3 py-1.5 text-faint">
+            None was found. The log follows the backups only while changes are recorded.
+          </li>
+        )}
+      </ul>
+      {unknown.map(({ place, reason }) => (
+        <p key={place} className="mt-1 text-xs text-unknown [overflow-wrap:anywhere]">
+          Unknown for {place}: {reason}.
+        </p>
+      ))}
+    </div>
+  );
+}
+
+function TargetForm({ source }: { source: MomentSource }) {
+  const { typed, setTyped, found, cluster, replay, identity, setIdentity } = source;
+  const { kind, text } = typed;
+  const read = targetIn(typed, engineNow());
+  const target = typeof read === 'string' ? null : read;
+  const needsKey =
+    found?.backups.some((one) => one.isEncrypted && one.clusterId === (cluster ?? one.clusterId)) ||
+    (replay.error !== null && failureOf(replay.error).kind === 'identityNeeded');
+  const timeHint =
+    target?.kind === 'time' ? `That is ${formatMoment(target.atUnixMs)}.` : 'Such as 14:02:30, yesterday 23:00 or 10m';
+  return (
+    <form
+      className="grid gap-3"
+      onSubmit={(event) => {
+        event.preventDefault();
+        if (target !== null) source.begin(target, kind === 'revision' ? undefined : kind === 'time' ? text : kind);
+      }}
+    >
+      <div>
+        <Segmented
+          label="How the moment is given"
+          value={kind}
+          onChange={(next) => setTyped({ kind: next, text: '' })}
+          options={[
+            { value: 'time', label: 'By time' },
+            { value: 'revision', label: 'By revision' },
+            { value: 'latest', label: 'The latest' },
+          ]}
+        />
+      </div>
+      {kind !== 'latest' && (
+        <TextField
+          label={kind === 'time' ? 'Time' : 'Revision'}
+          className="max-w-md"
+          hint={kind === 'time' ? timeHint : 'The last one to keep. To take a change back, give the one before it.'}
+          problem={typeof read === 'string' ? read : null}
+          value={text}
+          onChange={(event) => setTyped({ kind, text: event.target.value })}
+        />
+      )}
+      {needsKey && <IdentityField value={identity} onChange={setIdentity} />}
+      <Button
+        needsEngine
+        type="submit"
+        look="primary"
+        className="justify-self-start"
+        disabled={target === null}
+        data-testid="moment-replay"
+      >
+        Show that moment
+      </Button>
+    </form>
+  );
+}
+
+function Refusal({ source }: { source: MomentSource }) {
+  const { error } = source.replay;
+  if (error === null) return null;
+  const revisions = (failureOf(error).remedies ?? []).flatMap(({ revision }) => revision ?? []);
+  const take = (revision: number) => {
+    source.setTyped({ kind: 'revision', text: String(revision) });
+    source.begin({ kind: 'revision', revision });
+  };
+  return (
+    <>
+      <FailureNote failure={error} />
+      {revisions.length > 0 && (
+        <div className="flex gap-2">
+          {revisions.map((revision) => (
+            <Button key={revision} needsEngine size="sm" onClick={() => take(revision)}>
+              Show revision {formatCount(revision)}
+            </Button>
+          ))}
+        </div>
+      )}
+    </>
+  );
+}
+
+/** Stands in place of the picker once the moment is there. */
+export function ChosenMoment({ source: { replayed, reset } }: { source: MomentSource }) {
+  if (replayed === null) return null;
+  const { clusterName, revision, createdAtUnixMs } = replayed.manifest;
+  return (
+    <p className="flex items-center gap-3">
+      <span className="min-w-0 flex-1 font-medium" data-testid="moment-chosen">
+        {clusterName} at {formatMoment(createdAtUnixMs)}, revision {formatCount(revision)}
+      </span>
+      <Button size="sm" onClick={reset}>
+        Select another moment
+      </Button>
+    </p>
+  );
+}

@@ -1,0 +1,88 @@
+/** What the operator has chosen for a restore to a moment, and the replay that makes a backup of it. */
+import { skipToken, useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
+import type { RestoreTarget } from '../../../cluster-node/contract/replay.ts';
+import type { ClusterView } from '../../../electron/contract/model.ts';
+import { type ReplayProgress, type ReplayRequest, replayedIn } from '../../../electron/contract/restore.ts';
+import { readTime } from '../../../electron/contract/times.ts';
+import { fleet } from '../../live/fleet.ts';
+import { calls } from '../../state/calls.ts';
+import { timeZone } from '../../state/preferences.ts';
+import { useStore } from '../../state/store.ts';
+import { usePlace } from './place-fields.tsx';
+
+export const OTHER_PLACE = '';
+const NO_CLUSTERS: readonly ClusterView[] = [];
+
+export interface Typed {
+  readonly kind: RestoreTarget['kind'];
+  readonly text: string;
+}
+
+/** A string says what is wrong. null: nothing is typed yet. */
+export function targetIn({ kind, text }: Typed, nowUnixMs: number): RestoreTarget | string | null {
+  if (kind === 'latest') return { kind };
+  if (text.trim() === '') return null;
+  if (kind === 'revision') {
+    const digits = text.replaceAll(/[\s,]/g, '');
+    return /^[1-9]\d{0,15}$/.test(digits) ? { kind, revision: Number(digits) } : 'give a whole number';
+  }
+  const atUnixMs = readTime(text, { nowUnixMs, timeZone: timeZone.store.get() === 'utc' ? 'UTC' : undefined });
+  if (typeof atUnixMs !== 'number') return atUnixMs.message;
+  return atUnixMs > nowUnixMs ? 'that is in the future' : { kind, atUnixMs: Math.floor(atUnixMs) };
+}
+
+/** `into`: the cluster whose data is replaced. `unfinished`: the revision of its restore that is to be continued. */
+export function useMoment({
+  into,
+  unfinished,
+  isShown,
+}: {
+  into?: ClusterView;
+  unfinished?: number | undefined;
+  isShown: boolean;
+}) {
+  const clusters = useStore(fleet, (value) => value?.clusters ?? NO_CLUSTERS);
+  const owners = clusters.filter(({ backups }) => backups?.settings.store);
+  const [ownerId, setOwnerId] = useState(
+    (into ? owners.find(({ clusterId }) => clusterId === into.clusterId) : owners[0])?.clusterId ?? OTHER_PLACE,
+  );
+  const place = usePlace();
+  const isOwn = ownerId !== OTHER_PLACE;
+  const own = useQuery(
+    calls.backups.scheduled.queryOptions({ input: isShown && isOwn ? { clusterId: ownerId } : skipToken }),
+  );
+  const found = isOwn ? own.data : place.listing.data;
+  const [pickedId, pickCluster] = useState<string>();
+  const [typed, setTyped] = useState<Typed>({ kind: 'time', text: '' });
+  const [identity, setIdentity] = useState('');
+  const [request, setRequest] = useState<ReplayRequest | null>(
+    unfinished === undefined ? null : { target: { kind: 'revision', revision: unfinished }, into: into?.name },
+  );
+  const [progress, setProgress] = useState<ReplayProgress | null>(null);
+  const replay = useQuery({
+    queryKey: ['replay', request],
+    queryFn: request
+      ? ({ signal }) => replayedIn(calls.restores.replay.call(request, { signal }), setProgress)
+      : skipToken,
+  });
+  const ids = new Set(found?.periods?.map(({ clusterId }) => clusterId));
+  const cluster = isOwn
+    ? ownerId
+    : ids.size === 1
+      ? [...ids][0]
+      : [pickedId, into?.clusterId].find((id) => id && ids.has(id));
+  const begin = (target: RestoreTarget, text?: string) => {
+    const { location: from, login } = (!isOwn && place.listing.variables) || {};
+    const next = { target, typed: text, from, login, cluster, into: into?.name, ...(identity !== '' && { identity }) };
+    setProgress(null);
+    if (JSON.stringify(next) === JSON.stringify(request)) void replay.refetch();
+    else setRequest(next);
+  };
+  const store = { owners, ownerId, setOwnerId, place, own, found, cluster, pickCluster };
+  const form = { typed, setTyped, identity, setIdentity };
+  /** Also stops a replay. */
+  const reset = () => setRequest(null);
+  return { ...store, ...form, begin, reset, progress, replay, replayed: replay.data ?? null };
+}
+export type MomentSource = ReturnType<typeof useMoment>;
