@@ -2,6 +2,7 @@
 import type { Random } from '../../../cluster-node/basics/random.ts';
 import type { Offer } from '../../../electron/contract/actions.ts';
 import { type Backup, deleteSetAside, recover, restore, undoRestore } from './data-orders.ts';
+import { restoreToMoments } from './moment-opening.ts';
 import { OPENINGS, type Opening } from './openings.ts';
 import type { Order, Seat } from './order.ts';
 import * as order from './orders.ts';
@@ -27,6 +28,7 @@ export interface Theme {
 const OFF_THEME_CHANCE = 0.2;
 const OPENING_EVERY = 5;
 const INCIDENT_EVERY = 5;
+const MOMENTS_EVERY = 13;
 
 /** The arguments that a command may take, already drawn. */
 export interface Choice {
@@ -145,7 +147,8 @@ export function themeOf(seed: number, action?: string): Theme {
   const draw: Draw = (choice) =>
     drawOffered({ ...choice, offers: choice.offers.filter((one) => one.action.kind === action) });
   if (action !== undefined) return { ...USUAL, steps: [[1, 4]], commands: [draw] };
-  const opening = seed % OPENING_EVERY === 0 ? OPENINGS.at((seed / OPENING_EVERY) % OPENINGS.length) : undefined;
+  const other = seed % MOMENTS_EVERY === 4 ? restoreToMoments : undefined;
+  const opening = seed % OPENING_EVERY === 0 ? OPENINGS.at((seed / OPENING_EVERY) % OPENINGS.length) : other;
   return { ...(THEMES.at(seed % THEMES.length) as Theme), opening, endsWithIncident: seed % INCIDENT_EVERY === 2 };
 }
 

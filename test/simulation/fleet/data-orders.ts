@@ -1,5 +1,6 @@
 /** The commands that save or replace a cluster's data, each with the loss that its preview names. */
-import type { RestoreSource } from '../../../electron/contract/restore.ts';
+import type { BackupManifest } from '../../../electron/contract/backup.ts';
+import { type ReplayRequest, type RestoreSource, replayedIn } from '../../../electron/contract/restore.ts';
 import { atCluster, differsBy, type Loss, type Order, type Preview, type SeatAtCluster } from './order.ts';
 import { BEGIN_UNIX_MS } from './virtual/timers.ts';
 import { CLUSTER } from './world.ts';
@@ -27,6 +28,24 @@ export function restore({ path, orderedAtMs }: Backup): Order {
     replacesDataOnce: true,
     hasEnded: differsBy({ generations: 1 }),
     preview: atCluster((seat) => previewRestore(seat, { kind: 'backup', path }, () => ({ sinceMs: orderedAtMs }))),
+  };
+}
+
+export function restoreMoment({
+  onReplayed,
+  ...request
+}: Pick<ReplayRequest, 'from' | 'target'> & { onReplayed?: (manifest: BackupManifest) => void }): Order {
+  return {
+    title: `restore a moment by its ${request.target.kind}`,
+    replacesDataOnce: true,
+    hasEnded: differsBy({ generations: 1 }),
+    preview: atCluster(async (seat) => {
+      const { path, name, manifest } = await replayedIn(seat.calls.restores.replay({ ...request, into: CLUSTER }));
+      onReplayed?.(manifest);
+      return previewRestore(seat, { kind: 'backup', path, name }, () => ({
+        sinceMs: manifest.createdAtUnixMs - BEGIN_UNIX_MS,
+      }));
+    }),
   };
 }
 

@@ -1,7 +1,7 @@
 /** Turns the remedies that the engine recommends into orders, as an operator who follows its hints does. */
 import type { ClusterView, HostView } from '../../../electron/contract/model.ts';
 import type { Remedy } from '../../../electron/contract/remedies.ts';
-import { type Backup, recover, restore, undoRestore } from './data-orders.ts';
+import { type Backup, recover, restore, restoreMoment, undoRestore } from './data-orders.ts';
 import type { Order } from './order.ts';
 import * as order from './orders.ts';
 import { endMaintenance } from './setting-orders.ts';
@@ -38,7 +38,9 @@ export function orderFor(remedy: Remedy, { cluster, hosts, backup }: Situation):
         ? recover(command.without)
         : command?.kind === 'undoRestore'
           ? undoRestore(command.generation)
-          : restore(backup),
+          : command?.revision === undefined
+            ? restore(backup)
+            : restoreMoment({ target: { kind: 'revision', revision: command.revision } }),
     rotateCertificates: order.rotate({}),
     replaceAuthority: order.rotate({ authority: true }),
     replaceLostAuthority: order.rotate({ authority: true }),

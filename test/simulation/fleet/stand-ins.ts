@@ -1,7 +1,9 @@
 /** What a console would ask of its own computer, answered without real time, and without repeating costly work. */
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
+import { replay } from '../../../cluster-node/inspect/replay/replay.ts';
 import { build } from '../../../electron/engine/changes/data-folders/salvage.ts';
+import { runReplay } from '../../../electron/engine/changes/restore/moment/replay-process.ts';
 import { loginHere } from '../../../electron/engine/state/audit/this-console.ts';
 import { loadX509 } from '../../../electron/engine/state/certificates/certificates.ts';
 import { issuerAmong, whyCannotSign } from '../../../electron/engine/state/certificates/issuer.ts';
@@ -18,6 +20,12 @@ export async function installStandIns(): Promise<void> {
   const x509 = await loadX509();
   swap(loadX509, () => async () => x509);
   swap(build, () => (_parts, order) => salvage.build(order));
+  swap(
+    runReplay,
+    () =>
+      (_resources, job, { onSlot }) =>
+        replay(job, onSlot),
+  );
   // Both try a handshake, and TLS knows only the real clock.
   swap(issuerAmong, () => async (chain, { key }) => ({ chain: [...chain], key }));
   swap(whyCannotSign, (real) => (issuer, at) => real(issuer, { ...at, hosts: [] }));

@@ -37,6 +37,11 @@ export class Desk {
     this.#console.kill();
   }
 
+  /** For work of several calls that must end with the console, such as following a stream. */
+  use<T>(work: (calls: Calls) => Promise<T>): Promise<T> {
+    return this.#console.use(work);
+  }
+
   async reopen(release = 1): Promise<void> {
     this.close();
     this.#console = this.#start(release);

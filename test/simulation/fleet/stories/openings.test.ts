@@ -32,6 +32,16 @@ test.for([
   }
   expect(begun).toBeGreaterThan(0);
 });
+test('days with restores to a moment break no promise', options, async () => {
+  let checks = 0;
+  for (const seed of [4, 17, 43]) {
+    const [outcome] = await seeds.run({ seed, count: 1 });
+    expect(outcome).toMatchObject({ violation: null, lines: [] });
+    checks += outcome?.seen['checks of a restored moment'] ?? 0;
+  }
+  expect(checks).toBeGreaterThan(0);
+});
+
 test.for(seeds.controls)('the known seed of %s finds its harm, and passes with the guard', options, async (control) => {
   const [seed, invariant] = KNOWN_SEEDS[control] ?? assert.fail('the control has no known seed');
   expect(await seeds.run({ seed, count: 1, control })).toMatchObject([{ violation: { invariant } }]);

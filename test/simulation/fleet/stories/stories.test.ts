@@ -4,6 +4,7 @@ import { makeSwappable } from '../virtual/swap.ts';
 makeSwappable();
 await import('./adoption.ts');
 await import('./members.ts');
+await import('./moment.ts');
 await import('./moved-host.ts');
 await import('./recovery.ts');
 await import('./restore.ts');
