@@ -15,6 +15,8 @@
  *   backups    what a scheduled backup of 500 MB costs clients and the node
  *   large-backup  a backup of 6 GiB goes from one node to SeaweedFS and back; the memory of the sender
  *   site-lost  encrypted backups go to SeaweedFS, all hosts and the console are lost, and a new console restores
+ *   moments    restores to twenty random revisions from SeaweedFS alone, against the record of etcd's Go client
+ *   replay     how many small writes a restore to a moment replays in a second
  *   memory     resident memory of one node beside one of etcd, for millions of versions
  *   hosts      provisioning on five hosts of the lab, and plans over a hundred
  *   killed     whether apply, upgrade and destroy end well on hosts of the lab, wherever the engine is killed
@@ -67,6 +69,8 @@ const suites: Readonly<Record<string, Suite>> = {
     load: async () => (await import('./backups/site-lost.ts')).benchSiteLost,
     file: 'backups/site-lost.ts',
   },
+  moments: { load: async () => (await import('./backups/moments.ts')).benchMoments, file: 'backups/moments.ts' },
+  replay: { load: async () => (await import('./backups/replay.ts')).benchReplay, file: 'backups/replay.ts' },
   memory: { load: async () => (await import('./memory/suite.ts')).benchMemory, file: 'memory/suite.ts' },
   hosts: { load: async () => (await import('./hosts/suite.ts')).benchHosts, file: 'hosts/suite.ts' },
   killed: { load: async () => (await import('./hosts/killed.ts')).benchKilled, file: 'hosts/killed.ts' },

@@ -45,7 +45,8 @@ export async function startSeaweed(program: string, folder: string, address = '1
     `-s3.localSocket=${at('s3.sock')}`,
     `-filer.localSocket=${at('filer.sock')}`,
   ];
-  const server = spawn(program, words, { cwd: folder, stdio: 'ignore' });
+  const launch = () => spawn(program, words, { cwd: folder, stdio: 'ignore' });
+  let server = launch();
   await once(server, 'spawn');
   const host = `${address}:${ports[0]}`;
   const makeBucket = async () => {
@@ -55,10 +56,13 @@ export async function startSeaweed(program: string, folder: string, address = '1
     const [response] = await once(asked, 'response');
     return response.resume().statusCode === 200;
   };
-  const stop = () => void server.kill('SIGKILL');
+  const kill = () => void server.kill('SIGKILL');
   await until('SeaweedFS', makeBucket, 120_000).catch((error: unknown) => {
-    stop();
+    kill();
     throw error;
   });
-  return { ...login, url: `https://${host}/backups`, caPath: at('ca'), [Symbol.dispose]: stop };
+  /** It keeps its data for `start`. */
+  const stop = async () => void (server.kill() && (await once(server, 'exit')));
+  const start = () => once((server = launch()), 'spawn');
+  return { ...login, url: `https://${host}/backups`, caPath: at('ca'), stop, start, [Symbol.dispose]: kill };
 }

@@ -7,15 +7,14 @@
  */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
 import { readLabState } from '../../../electron/engine/hosts/lab/lab-state.ts';
-import { root } from '../../demo/synod.ts';
 import { until } from '../../fixtures/until.ts';
-import { Synod } from '../../released/synod.ts';
+import { consoleIn } from './console.ts';
 import { startSeaweed } from './seaweed.ts';
 
 export async function benchSiteLost(args: readonly string[]): Promise<void> {
@@ -89,23 +88,4 @@ export async function benchSiteLost(args: readonly string[]): Promise<void> {
     await Promise.all([first.close(), second.close()]);
     rmSync(place, { recursive: true, force: true });
   }
-}
-
-/** Each command is a process of its own, so no console runs between them. `close` removes its hosts and its state. */
-function consoleIn(folder: string) {
-  mkdirSync(folder);
-  const synod = new Synod(join(root, 'dist/cli/synod.js'), folder);
-  const state = join(folder, 'state');
-  const run = async (line: string, { stdin = '', exitCode = 0 } = {}) => {
-    const output = await synod.start(line.split(' '), stdin).ended;
-    const lastSaid = output.stderr.split('\n').slice(-4).join('\n');
-    process.stdout.write(`$ synod ${line}\n${output.stdout}${lastSaid}`);
-    assert.equal(output.exitCode, exitCode, output.stderr);
-    return exitCode === 0 ? output.stdout : output.stderr;
-  };
-  const close = async () => {
-    if ((await readLabState(labRootFor(state))) !== null) await run('lab down --yes');
-    rmSync(state, { recursive: true, force: true });
-  };
-  return { state, run, close };
 }
