@@ -15,6 +15,7 @@ import type { KnownDisks } from './runtime/members/known-disks.ts';
 import type { Membership } from './runtime/members/membership.ts';
 import type { LargeWrites } from './runtime/state/large-writes.ts';
 import type { LogNotes } from './runtime/state/log-notes.ts';
+import type { LogTrimmer } from './runtime/state/log-trimmer.ts';
 import type { PauseSnapshots } from './runtime/state/pause-snapshots.ts';
 import type { Snapshots } from './runtime/state/snapshots.ts';
 import type { StateAudit } from './runtime/state/state-audit.ts';
@@ -30,6 +31,7 @@ export interface NodeParts {
   readonly recovered: RecoveredNode;
   readonly membership: Membership;
   readonly snapshots: Snapshots;
+  readonly trimmer: LogTrimmer;
   readonly pauses: PauseSnapshots;
   readonly audit: StateAudit;
   readonly disks: KnownDisks;

@@ -137,6 +137,7 @@ export class SynodNode {
         else if ('maintenance' in call) this.#turns.hear(from, call.maintenance);
         else if ('leaseAges' in call) this.#port.leases.clock.hear(call.leaseAges);
         else if ('unixMs' in call) this.#port.stamper.hear(from, call.unixMs);
+        else if ('shipping' in call) this.#backups?.hear(from, call.shipping);
         else this.#placement.onCall(from, call);
       },
       onGossip: (from, gossip) => this.#alerts.hear(from, gossip),
@@ -226,7 +227,7 @@ export class SynodNode {
     const glance = () => this.#glance();
     this.#turns = startTurns(parts, { port: this.#port, loop: this.#loop, links: this.#links, glance, stepDown });
     this.#alerts = new NodeAlerts({ ...parts, glance, links: this.#links, clients: this.#clients });
-    this.#backups = startBackups(parts, { port: this.#port, loop: this.#loop, filter });
+    this.#backups = startBackups(parts, { port: this.#port, loop: this.#loop, links: this.#links, gate, filter });
     parts.diskEvents.on('durable', (upTo, tookMs) => this.#onDurable(upTo, tookMs));
     parts.diskEvents.on('stalled', (isStalled, error) => {
       this.#logDisk.onStalled(isStalled, error);

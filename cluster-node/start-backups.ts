@@ -1,23 +1,30 @@
 /** Gives the scheduled backups what they need of a running node. */
-import type { NodePort } from './api/port.ts';
 import { settled } from './api/settled.ts';
 import { NodeBackups } from './backups/node-backups.ts';
+import type { LogSource } from './backups/node-shipping.ts';
+import { generationIdOf } from './contract/generation.ts';
 import type { NodeParts } from './node-parts.ts';
 import type { LinkFilter } from './peer/link-filter.ts';
+import type { ClientPort } from './runtime/clients/client-port.ts';
+import type { ServingGate } from './runtime/clients/serving-gate.ts';
 import { snapshotSource } from './runtime/clients/snapshot-source.ts';
 import type { CoreLoop } from './runtime/loop/core-loop.ts';
+import type { PeerLinks } from './runtime/loop/peer-links.ts';
 import { isNoSpace } from './storage/errors.ts';
 
 const READ_BARRIER_MS = 7000;
 
 interface Running {
-  readonly port: NodePort;
+  readonly port: ClientPort;
+  readonly gate: Pick<ServingGate, 'mayAnswer'>;
+  readonly links: Pick<PeerLinks, 'sendCall'>;
   readonly loop: Pick<CoreLoop, 'status'>;
   readonly filter: LinkFilter;
 }
 
 /** null: the cluster takes none. */
-export function startBackups(parts: NodeParts, { port, loop, filter }: Running): NodeBackups | null {
+export function startBackups(parts: NodeParts, running: Running): NodeBackups | null {
+  const { port, loop, filter } = running;
   const { membership, loaded } = parts;
   const everyMs = loaded.config.backupEveryMs;
   if (everyMs === undefined) return null;
@@ -29,6 +36,7 @@ export function startBackups(parts: NodeParts, { port, loop, filter }: Running):
   const backups = new NodeBackups({
     ...parts,
     everyMs,
+    log: loaded.config.recordChanges ? logSourceOf(parts, running) : null,
     standing: () => {
       const { role, believedLeader, quorumConnected } = loop.status();
       const voters = membership.members.filter((member) => member.role === 'voter').map(({ memberSlot }) => memberSlot);
@@ -47,4 +55,34 @@ export function startBackups(parts: NodeParts, { port, loop, filter }: Running):
     if (isNoSpace(error)) backups.onDiskFull();
   });
   return backups;
+}
+
+function logSourceOf(
+  { loaded, storage, trimmer, membership }: NodeParts,
+  { port, loop, gate, links }: Running,
+): LogSource {
+  const nowUnixMs = () => port.stamper.unixMs();
+  return {
+    generationId: generationIdOf(loaded.config),
+    log: storage,
+    nowUnixMs,
+    tell: (to, shipping) => links.sendCall(to, { shipping }),
+    keep: (wish) => trimmer.keep(wish),
+    keptBytes: () => trimmer.keptBytes,
+    standing: () => {
+      const { role, believedLeader, quorumConnected } = loop.status();
+      const isVoter = membership.members.some(
+        (one) => one.memberSlot === loaded.self.memberSlot && one.role === 'voter',
+      );
+      const isAble = isVoter && believedLeader !== 0 && quorumConnected && gate.mayAnswer() && !port.isStopping;
+      return { leads: role === 'leader', isAble, appliedUpTo: port.machine.appliedUpTo };
+    },
+    cut: async () => {
+      const untilUnixMs = nowUnixMs();
+      await port.readBarrier(READ_BARRIER_MS);
+      await settled(port, READ_BARRIER_MS);
+      const { appliedUpTo: slot, revision, checksum } = port.machine;
+      return { slot, revision, checksum, untilUnixMs };
+    },
+  };
 }

@@ -28,9 +28,9 @@ import { Membership } from './runtime/members/membership.ts';
 import { LargeWrites } from './runtime/state/large-writes.ts';
 import { checkLate } from './runtime/state/late-check.ts';
 import { LogNotes } from './runtime/state/log-notes.ts';
+import { LogTrimmer } from './runtime/state/log-trimmer.ts';
 import { PauseSnapshots } from './runtime/state/pause-snapshots.ts';
 import { enterQuarantine } from './runtime/state/quarantine.ts';
-import { retainedSlots } from './runtime/state/retained-slots.ts';
 import { recoverNode, WholeLogNeededError } from './runtime/birth/recover.ts';
 import { StateAudit } from './runtime/state/state-audit.ts';
 import { NodeMeters } from './runtime/telemetry/sample.ts';
@@ -195,6 +195,7 @@ async function prepare(
     logger.error({ err: error }, 'the note of the others’ disks is in trouble'),
   );
   const { work } = first.meters;
+  const trimmer = new LogTrimmer(storage, config.snapshotRule);
   const snapshots = new Snapshots({
     work,
     store,
@@ -206,9 +207,7 @@ async function prepare(
     peers: () => membership.reachable(performance.now()),
     audit,
     alarms,
-    // This fails only when the log is closed (LogClosedError); a disk failure ends the process anyway.
-    trim: (slot) =>
-      void storage.trimBelow(slot, retainedSlots(storage, slot, config.snapshotRule)).catch(() => undefined),
+    trim: (slot) => trimmer.trim(slot),
   });
   await plantSeed({ loaded, storage, store, work, onProgress: progress });
   const logNotes = new LogNotes(dataDir, logger);
@@ -251,7 +250,7 @@ async function prepare(
   void duties.start();
   const endings = { onStateDiverged, onSuperseded, onEntryDamaged };
   const pauses = new PauseSnapshots(storage);
-  const notes = { disks, largeWrites, logNotes };
+  const notes = { disks, largeWrites, logNotes, trimmer };
   return { ...first, ...endings, ...notes, recovered, snapshots, pauses, audit, duties, hello, onTicked, downtime };
 }
 

@@ -48,6 +48,7 @@ export const clusterDialogs = [
   'timeouts',
   'settings',
   'backupSchedule',
+  'recordChanges',
   'apply',
   'file',
   'rotate',

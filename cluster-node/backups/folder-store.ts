@@ -1,19 +1,24 @@
 /** A folder of backups. Writing is slow on purpose and synced as it goes, so that the log's syncs never queue behind it. */
 import { randomBytes } from 'node:crypto';
-import { access, constants, open, readdir, rename, rm, statfs } from 'node:fs/promises';
-import { join } from 'node:path';
+import { access, chmod, constants, lstat, mkdir, open, readdir, rename, rm, stat, statfs } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type NamedBackup, NOTE_ENDING, readBackupName } from '../contract/backups.ts';
 import { syncFolder } from '../storage/files.ts';
-import type { Bytes, Store } from './store.ts';
+import { type Bytes, isInRange, type NameRange, type Store } from './store.ts';
 
 const BYTES_PER_MS = 32 * 1024;
 const SYNC_EVERY_BYTES = 2 ** 20;
 const UNFINISHED = /(\.json)?\.[0-9a-f]{8}\.part$/;
 
+/** The name that an unfinished file would have got, without the ending of a note. */
+export function finishedNameOf(name: string): string {
+  return name.replace(UNFINISHED, '');
+}
+
 /** The backup that an unfinished file belongs to. null: the name is of another kind. */
 export function unfinishedOf(name: string): ReturnType<typeof readBackupName> {
-  return UNFINISHED.test(name) ? readBackupName(name.replace(UNFINISHED, '')) : null;
+  return UNFINISHED.test(name) ? readBackupName(finishedNameOf(name)) : null;
 }
 
 /**
@@ -42,14 +47,14 @@ export class FolderStore implements Store {
     return readdir(this.location);
   }
 
-  async namesIn(folder: string, before?: string): Promise<string[]> {
+  async namesIn(folder: string, range: NameRange = {}): Promise<string[]> {
     const names = await readdir(join(this.location, folder)).catch(async (error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOENT') throw error;
       // A store that is missing is not an empty one.
       await access(this.location);
       return [];
     });
-    return names.map((name) => `${folder}/${name}`).filter((name) => before === undefined || name < before);
+    return names.map((name) => `${folder}/${name}`).filter((name) => isInRange(name, range));
   }
 
   async *read(name: string): AsyncIterable<Uint8Array> {
@@ -65,9 +70,10 @@ export class FolderStore implements Store {
     const path = join(this.location, name);
     const aside = `${path}.${randomBytes(4).toString('hex')}.part`;
     try {
+      if (name.includes('/')) await this.#prepare(dirname(path));
       await this.#fill(aside, bytes);
       await rename(aside, path);
-      await syncFolder(this.location);
+      await syncFolder(dirname(path));
     } catch (error) {
       await rm(aside, { force: true }).catch(() => undefined);
       // The random name would make each failure look new.
@@ -77,6 +83,26 @@ export class FolderStore implements Store {
 
   remove(name: string): Promise<void> {
     return rm(join(this.location, name), { force: true });
+  }
+
+  /** For a piece. Many small ones would fill the disk unchecked. */
+  async #prepare(folder: string): Promise<void> {
+    await this.#checkRoom();
+    try {
+      await mkdir(folder);
+      // Like the store, because the nodes' users may have different ids on their hosts.
+      await chmod(folder, (await stat(this.location)).mode);
+      await syncFolder(this.location);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
+    }
+    if (!(await lstat(folder)).isDirectory()) throw new Error(`${folder} is not a folder; move it away`);
+  }
+
+  async #checkRoom(): Promise<void> {
+    const { bavail, bsize } = await statfs(this.location);
+    if (bavail * bsize < this.#keepFreeBytes)
+      throw new Error(`${this.location} has reached the space that is kept free for the log`);
   }
 
   async #fill(path: string, bytes: Bytes): Promise<void> {
@@ -89,9 +115,7 @@ export class FolderStore implements Store {
         unsynced += piece.length;
         if (unsynced < SYNC_EVERY_BYTES) continue;
         await file.datasync();
-        const { bavail, bsize } = await statfs(this.location);
-        if (bavail * bsize < this.#keepFreeBytes)
-          throw new Error(`${this.location} has reached the space that is kept free for the log`);
+        await this.#checkRoom();
         await sleep(Math.max(0, sinceMs + unsynced / BYTES_PER_MS - performance.now()));
         [unsynced, sinceMs] = [0, performance.now()];
       }

@@ -15,11 +15,14 @@ import {
   type UnreadNote,
 } from '../contract/backup-jobs.ts';
 import type { BackupNote } from '../contract/backups.ts';
-import { pieceFolderOf, readPieceName } from '../contract/pieces.ts';
+import { pieceFolderOf, pieceName, readPieceName } from '../contract/pieces.ts';
+import type { StoreEnds } from '../contract/shipping.ts';
 import { formatDuration } from '../contract/wording.ts';
 import { BACKUP_END, BACKUP_MAGIC, manifestBytes } from '../formats/backup-format.ts';
 import { ask, written } from './exchange.ts';
 import { FolderStore, unfinishedOf } from './folder-store.ts';
+import { firstLine, upToEnd } from './job-input.ts';
+import { endsIn, prunePieces, putPiece } from './piece-jobs.ts';
 import { readMany } from './read-many.ts';
 import { expiredOf } from './retention.ts';
 import { type Bytes, listingOf, notedIn, prune, putBackup, type Store, verify } from './store.ts';
@@ -60,22 +63,6 @@ function watchOver(): () => void {
   return () => void (idleMs = 0);
 }
 
-async function firstLine(input: AsyncIterable<Buffer>): Promise<{ line: string; rest: AsyncIterable<Buffer> }> {
-  const pieces = input[Symbol.asyncIterator]();
-  let head = Buffer.alloc(0);
-  while (!head.includes('\n')) {
-    const next = await pieces.next();
-    if (next.done) throw new Error('no job came from standard input');
-    head = Buffer.concat([head, next.value]);
-  }
-  const end = head.indexOf('\n');
-  async function* rest() {
-    yield head.subarray(end + 1);
-    yield* { [Symbol.asyncIterator]: () => pieces };
-  }
-  return { line: head.toString('utf8', 0, end), rest: rest() };
-}
-
 /** A parser's message may quote a secret. */
 function jobIn(line: string): BackupJob {
   try {
@@ -98,12 +85,15 @@ async function carryOut(
   const watched = (store: Store): Store => ({
     location: store.location,
     names: () => store.names().finally(onProgress),
-    namesIn: (folder, before) => store.namesIn(folder, before).finally(onProgress),
+    namesIn: (folder, range) => store.namesIn(folder, range).finally(onProgress),
     read: (name) => moving(store.read(name)),
     write: (name, bytes, size) => store.write(name, moving(bytes), size),
     remove: (name) => store.remove(name).finally(onProgress),
   });
-  const print = (note: BackupNote | UnreadNote) => written(process.stdout, Buffer.from(`${JSON.stringify(note)}\n`));
+  const toWrite = async (to: JobOf<'send' | 'sendPiece'>) =>
+    watched(await storeOf(to.store, onProgress, (await isOnLogDisk(to)) ? to.keepFreeBytes : 0));
+  const print = (result: BackupNote | UnreadNote | StoreEnds) =>
+    written(process.stdout, Buffer.from(`${JSON.stringify(result)}\n`));
   switch (job.kind) {
     case 'take': {
       const own = new FolderStore(job.folder, job.keepFreeBytes);
@@ -116,7 +106,16 @@ async function carryOut(
       return putBackup(watched(new FolderStore(folder, keepFreeBytes)), note, ask(peer, tls, { name: note.name }));
     }
     case 'send':
-      return send(job, watched(await storeOf(job.store, onProgress, (await isOnLogDisk(job)) ? job.keepFreeBytes : 0)));
+      return send(job, await toWrite(job));
+    case 'sendPiece': {
+      const { piece, recipients } = job;
+      const [store, isEncrypted] = [await toWrite(job), recipients.length > 0];
+      const bytes = isEncrypted ? await encrypted(upToEnd(input), recipients) : upToEnd(input);
+      return putPiece(store, pieceName(piece, { isEncrypted }), bytes);
+    }
+    case 'findEnds':
+      if (job.store.kind === 'folder') await deviceOf(job.store.path);
+      return print(await endsIn(watched(await storeOf(job.store, onProgress)), job.generationId, job.sinceUnixMs));
     case 'list':
       for (const note of await listingOf(watched(await storeOf(job.store, onProgress)), job.clusterId))
         await print(note);
@@ -142,15 +141,18 @@ async function storeOf(store: ReachedStore, onProgress: () => void, keepFreeByte
 }
 
 /** For example because its mount is missing. */
-async function isOnLogDisk({ store, folder }: JobOf<'send'>): Promise<boolean> {
-  if (store.kind !== 'folder') return false;
-  const { dev } = await stat(store.path).catch((error: NodeJS.ErrnoException) => {
+async function isOnLogDisk({ store, folder }: JobOf<'send' | 'sendPiece'>): Promise<boolean> {
+  return store.kind === 'folder' && (await deviceOf(store.path)) === (await stat(folder)).dev;
+}
+
+async function deviceOf(path: string): Promise<number> {
+  const { dev } = await stat(path).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'ENOENT') throw error;
-    throw new Error(`the folder ${store.path} does not exist; check its mount, or create it for the nodes' user`, {
+    throw new Error(`the folder ${path} does not exist; check its mount, or create it for the nodes' user`, {
       cause: error,
     });
   });
-  return dev === (await stat(folder)).dev;
+  return dev;
 }
 
 async function take(job: JobOf<'take'>, snapshot: Bytes, own: FolderStore): Promise<BackupNote> {
@@ -214,6 +216,9 @@ async function send({ folder, clusterId, notes, keep }: JobOf<'send'>, store: St
     return backup?.clusterId === clusterId && backup.name !== notes[0]?.name;
   });
   const old = noted.filter((one) => expired.has(one.name) || isGone(one)).map(({ name }) => name);
-  const reason = await prune(store, [...old, ...unfinished]);
+  const [oldest] = [...there, ...sent]
+    .filter(({ name }) => !expired.has(name))
+    .sort((a, b) => a.createdAtUnixMs - b.createdAtUnixMs);
+  const reason = (await prune(store, [...old, ...unfinished])) ?? (oldest ? await prunePieces(store, oldest) : null);
   if (reason !== null) await written(process.stdout, Buffer.from(reason));
 }

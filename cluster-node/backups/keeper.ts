@@ -65,6 +65,8 @@ export class BackupKeeper {
   /** Needs at which every node in line has failed. */
   readonly #troubles = new Map<Task, string>();
   #backups: BackupNote[] = [];
+  /** Of all nodes that have answered last. */
+  #ofAll: BackupNote[] = [];
   #sent = { revision: 0, unixMs: 0 };
   #ownDiskOf: number | undefined;
   #doing: Task | null = null;
@@ -105,6 +107,22 @@ export class BackupKeeper {
   /** Looks at the next tick, for example because the settings have changed or the disk is full. */
   hurry(): void {
     if (this.#lastAtUnixMs !== null) this.#lookAtMs = 0;
+  }
+
+  /** Like `hurry`, but also before a new cluster's first backup. */
+  wake(): void {
+    this.#lookAtMs = 0;
+  }
+
+  /** The time of the newest backup that is known to be in the store, by these duties. 0: there is none. */
+  sentUnixMs(revision: number): number {
+    return this.#sent.revision === revision ? this.#sent.unixMs : 0;
+  }
+
+  /** The note of that backup, if a node that answers has it. */
+  sentNote(revision: number): BackupNote | undefined {
+    const sentUnixMs = this.sentUnixMs(revision);
+    return [...this.#backups, ...this.#ofAll].find(({ createdAtUnixMs }) => createdAtUnixMs === sentUnixMs);
   }
 
   /** Answers another member, which knows of a backup from that time. */
@@ -174,10 +192,8 @@ export class BackupKeeper {
     const holdings = [...(await port.askOthers(this.#lastAtUnixMs)), this.#holding()];
     const { voters, hasQuorum } = port.standing();
     const survey = { holdings, voters: voters.length, nowUnixMs: port.nowUnixMs() };
-    const known = [
-      ...holdings.flatMap(({ backups }) => backups),
-      { name: '', createdAtUnixMs: this.#lastAtUnixMs ?? 0 },
-    ];
+    this.#ofAll = holdings.flatMap(({ backups }) => backups);
+    const known = [...this.#ofAll, { name: '', createdAtUnixMs: this.#lastAtUnixMs ?? 0 }];
     // A backup still exists while its hosts are away.
     const counted = holdings.length < voters.length ? known : known.slice(0, -1);
     this.#lastAtUnixMs = newestFirst(counted, survey.nowUnixMs)[0]?.createdAtUnixMs || null;
@@ -231,7 +247,9 @@ export class BackupKeeper {
     } catch (cause) {
       const text = `${port.self.name} ${failedTo[task]}: ${(cause as Error).message.replace(/\.$/, '')}.`;
       if (this.#failures.get(task)?.text !== text) port.onFailure(text);
-      this.#failures.set(task, { text, retryAtMs: port.nowMs() + clamp(this.#everyMs / 6, 10_000, 600_000) });
+      // A gap in the log lasts until the store has a backup.
+      const retryMs = clamp(this.#everyMs / 6, 10_000, task === 'send' ? 60_000 : 600_000);
+      this.#failures.set(task, { text, retryAtMs: port.nowMs() + retryMs });
       throw new Error(text, { cause });
     } finally {
       this.#doing = null;
@@ -300,7 +318,7 @@ export class BackupKeeper {
       leads: this.#port.standing().leads,
       revision,
       backups: [...this.#backups],
-      sentUnixMs: this.#sent.revision === revision ? this.#sent.unixMs : 0,
+      sentUnixMs: this.sentUnixMs(revision),
       ownDiskOf: this.#sent.revision === revision ? this.#ownDiskOf : undefined,
       doing: this.#doing,
       failures: Object.fromEntries([...this.#failures].map(([task, { text }]) => [task, text])),

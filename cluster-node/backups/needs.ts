@@ -27,6 +27,8 @@ export type Holding = z.infer<typeof holdingSchema>;
 export interface Policy extends BackupSettings {
   readonly everyMs: number;
   readonly revision: number;
+  /** The log can continue no backup up to this time, so a later one is due. */
+  readonly wantedAfterUnixMs?: number | null;
 }
 
 export interface Need {
@@ -70,7 +72,10 @@ export function needsOf({ holdings, voters, nowUnixMs }: Survey, policy: Policy)
   const able = holdings
     .filter(({ revision }) => revision === latest)
     .sort((a, b) => Number(a.leads) - Number(b.leads) || a.memberSlot - b.memberSlot);
-  const isDue = newest === undefined || nowUnixMs >= nextDueUnixMs(newest.createdAtUnixMs, policy.everyMs);
+  const isDue =
+    newest === undefined ||
+    nowUnixMs >= nextDueUnixMs(newest.createdAtUnixMs, policy.everyMs) ||
+    newest.createdAtUnixMs <= (policy.wantedAfterUnixMs ?? 0);
   const take = isDue && { take: { by: able, backups: [] } };
   if (newest === undefined) return { ...take };
   const isAlone = (backup: BackupNote) =>

@@ -1,4 +1,4 @@
-/** Connects the keeper to a running node: its disk, its state, the other members and its duties. */
+/** Connects the keeper and the shipper to a running node: its disk, its state, the other members and its duties. */
 import { existsSync } from 'node:fs';
 import { mkdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,27 +8,33 @@ import type { Logger } from 'pino';
 import type { SnapshotSource } from '../api/port.ts';
 import { VERSION } from '../basics/version.ts';
 import type { AdminParams, AdminResult } from '../contract/admin.ts';
-import { lackOf, reachedStoreOf } from '../contract/backup-jobs.ts';
+import { lackOf, type ReachedStore, reachedStoreOf } from '../contract/backup-jobs.ts';
 import {
   BACKUP_FOLDER,
   type BackupNote,
   type BackupReport,
+  type BackupStore,
   backupName,
   backupNoteSchema,
   DEFAULT_KEEP,
   handlingOf,
+  locationOf,
 } from '../contract/backups.ts';
 import type { DutiesFile } from '../contract/duties.ts';
 import { generationIdOf } from '../contract/generation.ts';
 import type { MemberAddress, NodeConfig } from '../contract/node-config.ts';
+import type { ShipperState } from '../contract/shipping.ts';
 import type { TlsTexts } from '../net/current-tls.ts';
 import { peerNodeIds } from '../peer/identity.ts';
 import { answer, holdingOf } from './exchange.ts';
 import { FolderStore, leftoversIn } from './folder-store.ts';
 import { BackupKeeper, type KeeperPort } from './keeper.ts';
 import type { Policy } from './needs.ts';
+import { type LogSource, shipperOf } from './node-shipping.ts';
+import { PRUNE_PIECES_MS } from './piece-jobs.ts';
 import { MOST_JOB_MS, runJob } from './run-job.ts';
-import { sendBackups } from './sender.ts';
+import { sendToStore } from './sender.ts';
+import type { LogShipper } from './shipper.ts';
 import { notesIn, removeBackup, writeNote } from './store.ts';
 
 export interface NodeBackupsParts {
@@ -48,6 +54,8 @@ export interface NodeBackupsParts {
   readonly stateBytes: () => number;
   /** Everything that was acknowledged before the call. A piece is valid until the next is requested. */
   readonly snapshot: () => Promise<SnapshotSource>;
+  /** null: the log does not follow the backups. */
+  readonly log: LogSource | null;
 }
 
 const MIB = 2 ** 20;
@@ -66,7 +74,10 @@ export class NodeBackups {
   readonly #parts: NodeBackupsParts;
   readonly #own: FolderStore;
   readonly #keeper: BackupKeeper;
+  readonly #shipper: LogShipper | null;
   readonly #closed = new AbortController();
+  #dutiesChanged = new AbortController();
+  #wantedAfterUnixMs: number | null = null;
   #duties: DutiesFile | null = null;
   #notes: BackupNote[] = [];
   #pruning: BackupReport['pruning'];
@@ -99,7 +110,10 @@ export class NodeBackups {
       onFailure: (text) => this.#closed.signal.aborted || logger.warn(text),
     };
     this.#keeper = new BackupKeeper(port, parts.everyMs);
+    this.#shipper = parts.log && this.#shipperOn(parts.log, port.onFailure);
     parts.duties.follow((file) => {
+      this.#dutiesChanged.abort();
+      this.#dutiesChanged = new AbortController();
       this.#duties = file;
       this.#pruning = undefined;
       this.#keeper.hurry();
@@ -109,12 +123,21 @@ export class NodeBackups {
 
   report(): BackupReport {
     const handling = handlingOf(this.#duties?.duties.backups);
+    const revision = this.#duties?.duties.revision ?? 0;
+    const [atUnixMs, note] = [this.#keeper.sentUnixMs(revision), this.#keeper.sentNote(revision)];
+    const isOwn = note?.generationId === generationIdOf(this.#parts.loaded.config);
     return {
       ...this.#keeper.report(),
       everyMs: this.#parts.everyMs,
       handling,
       ...(this.#pruning && { pruning: this.#pruning }),
+      ...(atUnixMs > 0 && { sent: { atUnixMs, ...(isOwn && { revision: note.revision }) } }),
+      ...(this.#shipper && handling.location !== null && { log: this.#shipper.report() }),
     };
+  }
+
+  hear(from: number, state: ShipperState): void {
+    this.#shipper?.hear(from, state);
   }
 
   /** Old backups then make room for the log. */
@@ -153,17 +176,56 @@ export class NodeBackups {
   async #run(): Promise<void> {
     // The first look meets the same error, and reports it.
     await this.#keeper.open().catch(() => undefined);
-    const ticks = setInterval(() => void this.#keeper.tick(), 1000).unref();
+    const ticks = setInterval(() => this.#tick(), 1000).unref();
     if (this.#closed.signal.aborted) clearInterval(ticks);
     this.#closed.signal.addEventListener('abort', () => clearInterval(ticks));
   }
 
+  #tick(): void {
+    void this.#shipper?.tick();
+    const wanted = this.#shipper?.backupWantedAfter ?? null;
+    if (wanted !== null && wanted !== this.#wantedAfterUnixMs) this.#keeper.wake();
+    this.#wantedAfterUnixMs = wanted;
+    void this.#keeper.tick();
+  }
+
+  #shipperOn(log: LogSource, onFailure: (text: string) => void): LogShipper {
+    const { loaded, peers, stateBytes } = this.#parts;
+    return shipperOf({
+      ...log,
+      self: loaded.self,
+      onFailure,
+      peers: () => peers().map(({ memberSlot }) => memberSlot),
+      duties: () => {
+        const { revision = 0, backups: { store } = {} } = this.#duties?.duties ?? {};
+        return this.#lacksDuties() ? null : { revision, location: store ? locationOf(store) : null };
+      },
+      sentUnixMs: () => this.#keeper.sentUnixMs(this.#duties?.duties.revision ?? 0),
+      spareBytes: async () => (await this.#disk()).spareBytes - stateBytes(),
+      prepare: async (bytes) => {
+        const { store, recipients = [] } = this.#policy();
+        if (store === undefined) throw new Error('the store was given up');
+        const { timeoutMs, signal: closed } = this.#limits(bytes / NETWORK_BYTES_PER_MS);
+        const signal = AbortSignal.any([closed, this.#dutiesChanged.signal]);
+        return {
+          job: { store: this.#reached(store), recipients, ...(await this.#prepared()) },
+          limits: { timeoutMs, signal },
+        };
+      },
+    });
+  }
+
   /** Without its duties, a node would leave backups in the clear, or delete some that are to be kept. */
+  #lacksDuties(): boolean {
+    return this.#duties === null && existsSync(this.#parts.loaded.dutiesPath);
+  }
+
   #policy(): Policy {
     const { loaded, everyMs } = this.#parts;
-    if (this.#duties === null && existsSync(loaded.dutiesPath))
+    if (this.#lacksDuties())
       throw new Error(`${loaded.dutiesPath} cannot be used; applying the cluster's plan writes it again`);
-    return { everyMs, revision: this.#duties?.duties.revision ?? 0, ...this.#duties?.duties.backups };
+    const { revision = 0, backups } = this.#duties?.duties ?? {};
+    return { everyMs, revision, ...backups, wantedAfterUnixMs: this.#wantedAfterUnixMs };
   }
 
   /** Also deletes what interrupted jobs have left. No job runs meanwhile. */
@@ -231,16 +293,21 @@ export class NodeBackups {
 
   async #send(notes: readonly BackupNote[], { store, keep = DEFAULT_KEEP }: Policy): ReturnType<KeeperPort['send']> {
     if (store === undefined) return { isOnOwnDisk: false };
-    const reached = reachedStoreOf(store, this.#duties);
-    if (reached.kind === 's3' && reached.secretKey === '')
-      throw new Error(`the secret key for ${reached.url} is not set`);
+    const reached = this.#reached(store);
     const { clusterId } = this.#parts.loaded.config;
-    const sent = await sendBackups(
+    const sent = await sendToStore(
       { kind: 'send', ...(await this.#prepared()), clusterId, notes: [...notes], store: reached, keep },
-      this.#limits(notes.reduce((sum, { fileBytes }) => sum + fileBytes, 0) / NETWORK_BYTES_PER_MS),
+      this.#limits(notes.reduce((sum, { fileBytes }) => sum + fileBytes, 0) / NETWORK_BYTES_PER_MS + PRUNE_PIECES_MS),
     );
     this.#notePruning(sent.printed);
     return sent;
+  }
+
+  #reached(store: BackupStore): ReachedStore {
+    const reached = reachedStoreOf(store, this.#duties);
+    if (reached.kind === 's3' && reached.secretKey === '')
+      throw new Error(`the secret key for ${reached.url} is not set`);
+    return reached;
   }
 
   /** `reason` is empty if all went well. */

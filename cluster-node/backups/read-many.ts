@@ -15,10 +15,14 @@ export async function* readMany(store: Store, names: readonly string[]): AsyncIt
     return { first, rest };
   };
   const begun = names.slice(0, FILES_AHEAD).map(begin);
-  for (let [file, at] = [begun.shift(), FILES_AHEAD]; file !== undefined; file = begun.shift(), at++) {
-    for (let next = await file.first; !next.done; next = await file.rest.next())
-      if (next.value.length > 0) yield Buffer.concat([partStart(next.value.length), next.value]);
-    yield FILE_END;
-    begun.push(...names.slice(at, at + 1).map(begin));
+  try {
+    for (let [file, at] = [begun.shift(), FILES_AHEAD]; file !== undefined; file = begun.shift(), at++) {
+      for (let next = await file.first; !next.done; next = await file.rest.next())
+        if (next.value.length > 0) yield Buffer.concat([partStart(next.value.length), next.value]);
+      yield FILE_END;
+      begun.push(...names.slice(at, at + 1).map(begin));
+    }
+  } finally {
+    for (const { rest } of begun) void rest.return?.().catch(() => undefined);
   }
 }

@@ -5,6 +5,7 @@ import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promi
 import { type BackupJob, jobErrorOf, jobLine } from '../contract/backup-jobs.ts';
 import { formatDuration, roughly } from '../contract/wording.ts';
 import { written } from './exchange.ts';
+import type { Bytes } from './store.ts';
 
 const MOST_SAID = 1500;
 const EXIT_MS = 5000;
@@ -17,7 +18,7 @@ export interface JobLimits {
 
 interface JobOptions extends JobLimits {
   /** A piece needs to be valid only until the next is requested. */
-  readonly input?: Iterable<Uint8Array>;
+  readonly input?: Bytes;
 }
 
 /** Resolves with what the job has printed. Rejects with its reason. */
@@ -40,7 +41,7 @@ export async function runJob(job: BackupJob, { input = [], timeoutMs, signal }: 
     child.stdout.on('data', (chunk) => (printed += String(chunk)));
     child.stderr.on('data', (chunk) => (said = `${said}${String(chunk)}`.slice(-MOST_SAID)));
     child.stdin.on('error', () => undefined).write(jobLine(job));
-    for (const piece of input) {
+    for await (const piece of input) {
       if (piece.length > 0) await written(child.stdin, piece);
       await nextTurn();
     }
@@ -48,7 +49,7 @@ export async function runJob(job: BackupJob, { input = [], timeoutMs, signal }: 
   };
   // Without the end of its input, a job cannot succeed.
   const fed = feed().catch((error: NodeJS.ErrnoException) => {
-    if (error.code === undefined) child.kill('SIGKILL');
+    if (child.stdin.writable) child.kill('SIGKILL');
     return error;
   });
   const [code, killedBy] = await ended.catch((error: unknown) => {

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { type Layout, layoutsOf } from './s3-address.ts';
 import { type ReachedS3, S3Client, type S3Parts, S3Refusal, valuesIn } from './s3-client.ts';
-import type { Bytes, Size, Store } from './store.ts';
+import { type Bytes, isInRange, type NameRange, type Size, type Store } from './store.ts';
 
 /** Each page has up to 1,000 names. */
 const MOST_PAGES = 100;
@@ -12,11 +12,13 @@ const MOST_FOLDER_PAGES = 2000;
 const MOST_PARTS = 10_000;
 const PART_BYTES = 16 * 2 ** 20;
 
-interface Wanted {
+/** The last part is the result. */
+type Parts = AsyncGenerator<Buffer, Buffer>;
+
+interface Wanted extends NameRange {
   /** Follows the store's prefix. */
   readonly under: string;
   readonly mostPages: number;
-  readonly before?: string | undefined;
 }
 
 export class S3Store implements Store {
@@ -34,8 +36,9 @@ export class S3Store implements Store {
     return this.#list({ under: '', mostPages: MOST_PAGES });
   }
 
-  namesIn(folder: string, before?: string): Promise<string[]> {
-    return this.#list({ under: `${folder}/`, mostPages: MOST_FOLDER_PAGES, before });
+  async namesIn(folder: string, range: NameRange = {}): Promise<string[]> {
+    const names = await this.#list({ ...range, under: `${folder}/`, mostPages: MOST_FOLDER_PAGES });
+    return names.filter((name) => isInRange(name, range));
   }
 
   async #list(wanted: Wanted): Promise<string[]> {
@@ -56,10 +59,11 @@ export class S3Store implements Store {
     return this.#client.download(this.#pathOf(name));
   }
 
-  async write(name: string, bytes: Bytes, size: Size): Promise<void> {
+  async write(name: string, bytes: Bytes, size?: Size): Promise<void> {
     const [path, parts] = [this.#pathOf(name), partsOf(name, bytes, size)];
-    if (size.fileBytes > PART_BYTES) return this.#writeParts(path, parts);
-    for await (const body of parts) await this.#client.ask({ method: 'PUT', path, body });
+    const first = await parts.next();
+    if (first.done) await this.#client.ask({ method: 'PUT', path, body: first.value });
+    else await this.#writeParts(path, first.value, parts);
   }
 
   async remove(name: string): Promise<void> {
@@ -73,33 +77,34 @@ export class S3Store implements Store {
   }
 
   /** null: the answer is no list of objects. */
-  async #listIn({ bucketPath, prefix }: Layout, { under, mostPages, before }: Wanted): Promise<string[] | null> {
+  async #listIn({ bucketPath, prefix }: Layout, { under, mostPages, after, before }: Wanted): Promise<string[] | null> {
     const names: string[] = [];
-    let after = '';
+    let from = after === undefined ? '' : `&start-after=${encodeURIComponent(prefix + after)}`;
     for (let page = 0; page < mostPages; page++) {
-      const path = `${bucketPath}?list-type=2&delimiter=%2F&prefix=${encodeURIComponent(prefix + under)}${after}`;
+      const path = `${bucketPath}?list-type=2&delimiter=%2F&prefix=${encodeURIComponent(prefix + under)}${from}`;
       const { xml } = await this.#client.ask({ method: 'GET', path });
       if (!/<ListBucketResult[\s>]/.test(xml)) return null;
       names.push(...valuesIn(xml, 'Key').map((key) => key.slice(prefix.length)));
       // Keys come in order.
-      if (before !== undefined && (names.at(-1) ?? '') >= before) return names.filter((name) => name < before);
+      if (before !== undefined && (names.at(-1) ?? '') >= before) return names;
       if (valuesIn(xml, 'IsTruncated')[0] !== 'true') return names;
-      after = `&continuation-token=${encodeURIComponent(valuesIn(xml, 'NextContinuationToken')[0] ?? '')}`;
+      from = `&continuation-token=${encodeURIComponent(valuesIn(xml, 'NextContinuationToken')[0] ?? '')}`;
     }
     throw new Error(`${this.location} has too many objects; give backups a prefix of their own`);
   }
 
-  async #writeParts(objectPath: string, parts: AsyncIterable<Buffer>): Promise<void> {
+  async #writeParts(objectPath: string, first: Buffer, rest: Parts): Promise<void> {
     const client = this.#client;
     const [uploadId] = valuesIn((await client.ask({ method: 'POST', path: `${objectPath}?uploads=` })).xml, 'UploadId');
     if (uploadId === undefined) throw new Error(`${this.location} does not begin an upload in parts`);
     const path = `${objectPath}?uploadId=${encodeURIComponent(uploadId)}`;
     try {
       const sent: string[] = [];
-      for await (const body of parts) {
+      for (let part: IteratorResult<Buffer, Buffer> = { value: first }; ; part = await rest.next()) {
         const number = sent.length + 1;
-        const { etag } = await client.ask({ method: 'PUT', path: `${path}&partNumber=${number}`, body });
+        const { etag } = await client.ask({ method: 'PUT', path: `${path}&partNumber=${number}`, body: part.value });
         sent.push(`<Part><PartNumber>${number}</PartNumber><ETag>${etag}</ETag></Part>`);
+        if (part.done) break;
       }
       const body = Buffer.from(`<CompleteMultipartUpload>${sent.join('')}</CompleteMultipartUpload>`);
       await client.ask({ method: 'POST', path, body }).catch((error: unknown) => {
@@ -118,14 +123,14 @@ export class S3Store implements Store {
  * A part is valid until the next is requested. The last comes only if all bytes are as `size` says, because a locked
  * bucket would keep a damaged backup.
  */
-async function* partsOf(name: string, bytes: Bytes, { fileBytes, fileSha256 }: Size): AsyncIterable<Buffer> {
-  const part = Buffer.allocUnsafe(Math.max(PART_BYTES, Math.ceil(fileBytes / MOST_PARTS)));
+async function* partsOf(name: string, bytes: Bytes, size: Size | undefined): Parts {
+  const part = Buffer.allocUnsafe(Math.max(PART_BYTES, Math.ceil((size?.fileBytes ?? 0) / MOST_PARTS)));
   const hash = createHash('sha256');
   let [filled, total] = [0, 0];
   for await (const piece of bytes) {
-    hash.update(piece);
+    if (size) hash.update(piece);
     total += piece.length;
-    if (total > fileBytes) break;
+    if (size && total > size.fileBytes) break;
     for (let at = 0; at < piece.length; ) {
       if (filled === part.length) {
         yield part;
@@ -137,6 +142,6 @@ async function* partsOf(name: string, bytes: Bytes, { fileBytes, fileSha256 }: S
       at += fitting.length;
     }
   }
-  if (hash.digest('hex') !== fileSha256) throw new Error(`${name} is damaged on this host`);
-  yield part.subarray(0, filled);
+  if (size && hash.digest('hex') !== size.fileSha256) throw new Error(`${name} is damaged on this host`);
+  return part.subarray(0, filled);
 }

@@ -6,20 +6,30 @@ import { type BackupNote, flawOf, NOTE_ENDING, type NamedBackup, noteIn, readBac
 export type Bytes = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 export type Size = Pick<BackupNote, 'fileBytes' | 'fileSha256'>;
 
+/** Only the names that sort between these. */
+export interface NameRange {
+  readonly after?: string;
+  readonly before?: string;
+}
+
+export function isInRange(name: string, { after = '', before }: NameRange): boolean {
+  return name > after && (before === undefined || name < before);
+}
+
 export interface Store {
   /** The folder or URL. */
   readonly location: string;
   names(): Promise<string[]>;
-  /** The files in a folder of the store, each as `FOLDER/NAME`. `before`: only those that sort before this one. */
-  namesIn(folder: string, before?: string): Promise<string[]>;
+  /** The files in a folder of the store, each as `FOLDER/NAME`. */
+  namesIn(folder: string, range?: NameRange): Promise<string[]>;
   read(name: string): AsyncIterable<Uint8Array>;
   /** The name appears only when everything is written. */
-  write(name: string, bytes: Bytes, size: Size): Promise<void>;
+  write(name: string, bytes: Bytes, size?: Size): Promise<void>;
   /** A name that does not exist is no error. */
   remove(name: string): Promise<void>;
 }
 
-const MOST_NOTE_BYTES = 4096;
+export const MOST_NOTE_BYTES = 4096;
 const NOTES_AT_ONCE = 8;
 /** A store that deletes nothing collects thousands of backups, and must not use up the job's time. */
 const FAILING_PRUNE_MS = 10_000;
@@ -47,11 +57,11 @@ export async function textOf(bytes: Bytes, mostBytes: number): Promise<string | 
 }
 
 /** Reads a file back, and deletes it if it differs. */
-export async function verify(store: Store, note: BackupNote): Promise<void> {
+export async function verify(store: Store, note: Size & { readonly name: string }): Promise<void> {
   const { name } = note;
   const flaw = flawOf(await sizeOf(store.read(name)), note);
   if (flaw === null) return;
-  // Without a note it counts for nothing, so a store that refuses to delete it must not hide the cause.
+  // A store that refuses to delete it must not hide the cause.
   await store.remove(name).catch(() => undefined);
   throw new Error(`${store.location}/${name} was read back, and ${flaw}`);
 }

@@ -12,8 +12,9 @@ import {
   s3StoreSchema,
 } from './backups.ts';
 import type { DutiesFile } from './duties.ts';
+import { generationIdSchema } from './generation.ts';
 import { proxyOf, reachedProxySchema } from './outbound.ts';
-import { pieceNameSchema } from './pieces.ts';
+import { pieceNameSchema, pieceSchema } from './pieces.ts';
 
 const reachedStoreSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('folder'), path: z.string() }),
@@ -108,6 +109,21 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
     notes: z.array(backupNoteSchema),
     store: reachedStoreSchema,
     keep: keepSchema,
+  }),
+  /** The piece's bytes follow the job, as one file of formats/file-stream.ts. */
+  z.object({
+    kind: z.literal('sendPiece'),
+    ...own,
+    piece: pieceSchema,
+    recipients: z.array(z.string()),
+    store: reachedStoreSchema,
+  }),
+  /** Prints `StoreEnds`. It need not look at pieces before that time. */
+  z.object({
+    kind: z.literal('findEnds'),
+    store: reachedStoreSchema,
+    generationId: generationIdSchema,
+    sinceUnixMs: z.number(),
   }),
   /** Prints a note or an `UnreadNote` on each line. `clusterId` null: of all clusters. */
   z.object({ kind: z.literal('list'), store: reachedStoreSchema, clusterId: z.string().nullable() }),

@@ -5,6 +5,7 @@
 import * as z from 'zod';
 import { authoritiesSchema } from './authorities.ts';
 import { generationIdSchema } from './generation.ts';
+import { pointSchema } from './shipping.ts';
 
 /** In a node's data folder. */
 export const BACKUP_FOLDER = 'backups';
@@ -153,6 +154,15 @@ const troubleSchema = z.object({
 });
 export type BackupTrouble = z.infer<typeof troubleSchema>;
 
+const logReportSchema = z.object({
+  /** The report with the highest one is the newest. */
+  version: z.number(),
+  /** The latest point that the store can restore. null: there is none in this generation. Missing: unknown. */
+  restorable: pointSchema.nullish(),
+  trouble: troubleSchema.nullable(),
+});
+export type LogReport = z.infer<typeof logReportSchema>;
+
 /** What one node knows of the whole cluster's scheduled backups. */
 export const backupReportSchema = z.object({
   /** When the last good one began. null: it knows of none. */
@@ -168,6 +178,10 @@ export const backupReportSchema = z.object({
   ownDiskOf: z.number().int().optional(),
   /** When it last pruned the store, and why expired backups are still there. */
   pruning: z.object({ atUnixMs: z.number(), warning: z.string().optional() }).optional(),
+  /** The newest backup that it knows to be in the store. It has a `revision` only if it is of this generation. */
+  sent: z.object({ atUnixMs: z.number(), revision: z.number().optional() }).optional(),
+  /** Only while the log follows the backups to their store. */
+  log: logReportSchema.optional(),
 });
 export type BackupReport = z.infer<typeof backupReportSchema>;
 
@@ -179,5 +193,10 @@ export function backupTroubleIn(reports: readonly BackupReport[]): BackupTrouble
         ? (other.lastAtUnixMs ?? 0) > (lastAtUnixMs ?? 0)
         : other.isSettled && other.lookedAtUnixMs >= lookedAtUnixMs,
     );
-  return reports.find((report) => report.trouble !== null && !isOutdated(report))?.trouble ?? null;
+  const ofBackups = reports.find((report) => report.trouble !== null && !isOutdated(report))?.trouble;
+  // A node that has just started, or has had no quorum, does not know yet that the log is late.
+  const logs = reports.flatMap(({ log }) => log ?? []);
+  const timeOf = ({ restorable }: LogReport) => restorable?.untilUnixMs ?? 0;
+  const isPassed = (late: LogReport) => logs.some((other) => other.trouble === null && timeOf(other) > timeOf(late));
+  return ofBackups ?? logs.find((log) => log.trouble !== null && !isPassed(log))?.trouble ?? null;
 }

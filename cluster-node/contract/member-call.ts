@@ -5,6 +5,7 @@ import { changeRefusalIn } from './earlier-releases.ts';
 import { siteCallSchema } from './leader-site.ts';
 import { logReportSchema } from './log-report.ts';
 import { turnMessageSchema } from './maintenance.ts';
+import { shipperStateSchema } from './shipping.ts';
 
 const changeOutcomeSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('changed'), members: z.array(memberSchema) }),
@@ -41,6 +42,7 @@ const memberCallSchema = z.union([
   }),
   changeCallSchema,
   siteCallSchema,
+  z.object({ shipping: shipperStateSchema }),
   z.object({ maintenance: turnMessageSchema }),
 ]);
 export type MemberCall = z.infer<typeof memberCallSchema>;

@@ -15,12 +15,22 @@ import {
   locationOf,
   s3StoreSchema,
 } from '../../cluster-node/contract/backups.ts';
-import { restorableSchema } from '../../cluster-node/contract/periods.ts';
-import { formatDuration, listed } from '../../cluster-node/contract/wording.ts';
+import type { ClusterSettings } from '../../cluster-node/contract/cluster-settings.ts';
+import { type Gap, restorableSchema } from '../../cluster-node/contract/periods.ts';
+import { formatDuration, listed, roughly } from '../../cluster-node/contract/wording.ts';
 
 /** `everyMs` null: off. A field that is missing is unknown. */
 const scheduleSchema = z.object({ everyMs: z.number().nullish(), handling: handlingSchema.optional() });
 export type Schedule = z.infer<typeof scheduleSchema>;
+
+/** What a loss of all hosts would cost now. */
+const lossSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('everything'), cause: z.enum(['noStore', 'ownDisk', 'nothingSent']) }),
+  /** The store has every write until that time, which is on a host's clock. `revisions`: those after it; null: unknown. */
+  z.object({ kind: z.literal('since'), sinceUnixMs: z.number(), revisions: z.number().nullable() }),
+  z.object({ kind: z.literal('unknown') }),
+]);
+export type Loss = z.infer<typeof lossSchema>;
 
 /** A cluster's scheduled backups. `lastAtUnixMs` is on a host's clock, and missing while it is unknown. */
 export const backupsViewSchema = backupReportSchema
@@ -37,6 +47,10 @@ export const backupsViewSchema = backupReportSchema
     ownDiskOfHost: z.string().optional(),
     /** Why expired backups are still in the store. */
     warning: z.string().optional(),
+    /** Engines of earlier releases leave it out. */
+    loss: lossSchema.optional(),
+    /** A node reports that the log follows the backups to their store. */
+    isLogSent: z.boolean().optional(),
   });
 export type BackupsView = z.infer<typeof backupsViewSchema>;
 
@@ -133,6 +147,41 @@ export function describeInEffect({ inEffect = [] }: BackupsView): string {
 
 export function takesBackups(view: BackupsView | undefined): boolean {
   return view?.inEffect?.some(({ everyMs }) => everyMs !== null) ?? false;
+}
+
+const WHY_EVERYTHING = {
+  noStore: 'the nodes send no backups off their hosts',
+  ownDisk: "the backups' folder is on a host's own disk",
+  nothingSent: 'the store has no backup of this data yet',
+};
+
+/** Follows "a loss of all hosts would cost". */
+export function describeLoss(loss: Loss, nowUnixMs: number): string {
+  if (loss.kind === 'unknown') return 'an unknown amount: no node says how far the store has come';
+  if (loss.kind === 'everything') return `all that you have not saved yourself: ${WHY_EVERYTHING[loss.cause]}`;
+  const { sinceUnixMs, revisions } = loss;
+  if (revisions === 0) return 'no change of a key';
+  const last = `the last ${formatDuration(Math.max(1000, roughly(nowUnixMs - sinceUnixMs)))}`;
+  if (revisions === null) return `the writes of ${last}`;
+  return `${revisions.toLocaleString('en-US')} ${revisions === 1 ? 'revision' : 'revisions'}, written in ${last}`;
+}
+
+export const WITHOUT_LOG = 'With “Record changes”, the log follows the backups to the store, at most a minute behind.';
+
+/** Whether only the setting `recordChanges` is missing for that. */
+export function couldSendLog({
+  backups,
+  settings,
+}: {
+  backups?: BackupsView | undefined;
+  settings?: ClusterSettings | undefined;
+}): boolean {
+  return takesBackups(backups) && backups?.settings.store !== undefined && settings?.recordChanges !== true;
+}
+
+export function describeGap({ cause, to }: Gap): string {
+  if (cause === 'newGeneration') return 'a restore or a recovery began a new generation';
+  return to === null ? 'a part of the log is missing, and no backup continues it yet' : 'a part of the log is missing';
 }
 
 /** Such as "db1, db2, S3". */

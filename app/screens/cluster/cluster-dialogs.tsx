@@ -10,13 +10,20 @@ import { BackupDialog } from './backups/backup-dialog.tsx';
 import { RestoreFileDialog } from './backups/restore-dialog.tsx';
 import { VerifyDialog } from './backups/verify-dialog.tsx';
 import { RestartDialog } from './settings/restart-dialog.tsx';
-import { ApplyDialog, BackupScheduleDialog, SettingsDialog, TimeoutsDialog } from './settings/settings-dialog.tsx';
+import {
+  ApplyDialog,
+  BackupScheduleDialog,
+  RecordChangesDialog,
+  SettingsDialog,
+  TimeoutsDialog,
+} from './settings/settings-dialog.tsx';
 
 const dialogs = {
   restart: RestartDialog,
   timeouts: TimeoutsDialog,
   settings: SettingsDialog,
   backupSchedule: BackupScheduleDialog,
+  recordChanges: RecordChangesDialog,
   apply: ApplyDialog,
   file: ClusterFileDialog,
   rotate: RotateDialog,

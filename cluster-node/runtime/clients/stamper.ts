@@ -40,7 +40,7 @@ export class Stamper {
 
   /** undefined: the command gets none. */
   stamp(author: AuthorText = NODE_AUTHOR): StoredStamp | undefined {
-    return this.#isRecording ? { atUnixMs: this.#unixMs(), author } : undefined;
+    return this.#isRecording ? { atUnixMs: this.unixMs(), author } : undefined;
   }
 
   hear(from: MemberSlot, unixMs: number): void {
@@ -53,7 +53,7 @@ export class Stamper {
     this.#tellOthers(nowMs);
     if (!this.#isRecording) return;
     const { revision, stamps } = this.#port.machine;
-    const isBehind = stamps.lastUnixMs - this.#unixMs() > WRONG.byMs && this.#clock.isAgreed;
+    const isBehind = stamps.lastUnixMs - this.unixMs() > WRONG.byMs && this.#clock.isAgreed;
     this.#behindSinceMs = isBehind ? (this.#behindSinceMs ?? nowMs) : null;
     const isWrong = nowMs - (this.#behindSinceMs ?? nowMs) >= WRONG.forMs;
     // Otherwise nobody could ask for the time between the start of recording and the first write.
@@ -74,7 +74,8 @@ export class Stamper {
     return this.#parts.isWanted && (port.machine.stamps.isUsed || membersBefore(port, 'stamps').length === 0);
   }
 
-  #unixMs(): number {
+  /** The time that a stamp would get now. */
+  unixMs(): number {
     const nowMs = this.#parts.nowMs();
     if (nowMs - this.#adjustedAtMs >= 1000) {
       this.#adjustedAtMs = nowMs;

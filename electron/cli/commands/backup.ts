@@ -1,11 +1,13 @@
 /** Backups: those taken by hand, and those that the nodes take by themselves. */
 import { type BackupStore, backupStoreSchema, recipientsSchema } from '../../../cluster-node/contract/backups.ts';
+import type { Moment } from '../../../cluster-node/contract/periods.ts';
 import { formatBytes } from '../../../cluster-node/contract/wording.ts';
 import type { BackupContent, ListedBackup } from '../../contract/backup.ts';
 import {
   type BackupChange,
   describeBackupSettings,
   describeCopies,
+  describeGap,
   KEEP_FORMS,
   readKeep,
   type ScheduledBackup,
@@ -72,15 +74,17 @@ export const backupCommands = [
   }),
   group('backup', 'list and check backups, and set up scheduled ones'),
   command('backup list [cluster]', {
-    about: 'list backups, wherever they are, newest first',
+    about: 'list backups, newest first, and the periods that can be restored',
     options: listOptions,
     engine: 'reading',
     async run(given, client) {
-      const { backups, unknown } = await findBackups(client, given);
-      printResult(given, { backups, unknown }, () =>
-        backups.length === 0 ? 'This console knows of no backup.' : backups.map((one) => describe(one, given)),
+      const found = await findBackups(client, given);
+      printResult(given, found, () =>
+        found.backups.length === 0
+          ? 'This console knows of no backup.'
+          : [...found.backups.map((one) => describe(one, given)), ...describePeriods(found)],
       );
-      for (const { place, reason } of unknown) note(`unknown: ${place} could not be read: ${reason}.`);
+      for (const { place, reason } of found.unknown) note(`unknown: ${place} could not be read: ${reason}.`);
     },
   }),
   command('backup configure <cluster>', {
@@ -169,18 +173,53 @@ async function findBackups(client: ReadingClient, given: Values<typeof listOptio
     .flatMap(({ backups }) => backups)
     .filter(({ clusterName, clusterId }) => chosen !== null || [undefined, clusterName, clusterId].includes(cluster))
     .map((one) => ({ ...one, isScheduled: true, isThere: true, isKnownOnly: false }));
+  const isListed = ({ clusterId }: { clusterId: string }) => scheduled.some((one) => one.clusterId === clusterId);
   return {
     backups: [...byHand.map((one) => ({ ...one, isScheduled: false })), ...scheduled].sort(
       (a, b) => b.createdAtUnixMs - a.createdAtUnixMs,
     ),
     unknown: found.flatMap(({ unknown }) => unknown),
+    periods: found.flatMap(({ periods = [] }) => periods).filter(isListed),
+    gaps: found.flatMap(({ gaps = [] }) => gaps).filter(isListed),
   };
+}
+
+/** Newest first. Times are rounded into the period, so that a restore takes each of them. */
+function describePeriods({ backups, periods, gaps }: Awaited<ReturnType<typeof findBackups>>): string[] {
+  if (periods.length === 0) return [];
+  const nameOf = (id: string) => backups.find(({ clusterId }) => clusterId === id)?.clusterName ?? id;
+  const begin = ({ atUnixMs }: Moment) => showTime(Math.ceil(atUnixMs / 1000) * 1000);
+  const span = (from: Moment, to: Moment) =>
+    to.atUnixMs - from.atUnixMs < 1000
+      ? `${new Date(from.atUnixMs).toISOString()} to ${new Date(to.atUnixMs).toISOString()}`
+      : `${begin(from)} to ${showTime(to.atUnixMs)}`;
+  const rows = [
+    ...periods.map(({ clusterId, generation, from, to }) => ({
+      atUnixMs: from.atUnixMs,
+      text: `${span(from, to)}  ${nameOf(clusterId)}  revisions ${from.revision} to ${to.revision}${generation > 1 ? `, generation ${generation}` : ''}`,
+    })),
+    ...gaps.map((gap) => ({
+      atUnixMs: gap.from.atUnixMs,
+      text: `${showTime(gap.from.atUnixMs)} ${gap.to ? `to ${begin(gap.to)}` : 'and later'}  ${nameOf(gap.clusterId)}  gap: ${describeGap(gap)}`,
+    })),
+  ];
+  return [
+    '',
+    'Any moment of these periods can be restored:',
+    ...rows
+      .sort((a, b) => a.atUnixMs - b.atUnixMs)
+      .map(({ text }) => text)
+      .reverse(),
+  ];
+}
+
+function showTime(unixMs: number): string {
+  return `${new Date(unixMs).toISOString().slice(0, 19)}Z`;
 }
 
 function describe(backup: ListedBackup | ScheduledBackup, { from }: Values<typeof listOptions>): string {
   const { clusterName, createdAtUnixMs, revision, snapshotBytes, path } = backup;
-  const when = `${new Date(createdAtUnixMs).toISOString().slice(0, 19)}Z`;
-  const head = `${when}  ${clusterName}  revision ${revision}  ${formatBytes(snapshotBytes)}`;
+  const head = `${showTime(createdAtUnixMs)}  ${clusterName}  revision ${revision}  ${formatBytes(snapshotBytes)}`;
   if ('copies' in backup)
     return `${head}  ${from === undefined ? `${backup.name}  (${describeCopies(backup)})` : path}`;
   return `${head}  ${path}${backup.isCutOff ? '  (cut off)' : backup.isThere ? '' : '  (no longer there)'}`;

@@ -8,7 +8,14 @@ import type { FleetSnapshot } from '../../contract/fleet.ts';
 import { labelKeysOf, labelOf } from '../../contract/labels.ts';
 import type { ClusterView, NodeView } from '../../contract/model.ts';
 import { besideUndoing } from '../../contract/remedies.ts';
-import { describeInEffect, describeSchedule, takesBackups } from '../../contract/scheduled-backups.ts';
+import {
+  couldSendLog,
+  describeInEffect,
+  describeLoss,
+  describeSchedule,
+  takesBackups,
+  WITHOUT_LOG,
+} from '../../contract/scheduled-backups.ts';
 import { notAppliedOf } from '../../contract/settings.ts';
 import type { Columns } from '../../contract/tables.ts';
 import { commandLine } from '../again.ts';
@@ -188,6 +195,17 @@ function backupLines({ name, backups }: ClusterView): string[] {
   return [line, `  ${trouble.text} ${trouble.nextStep}`, `  To test them: ${commandLine(['backup', 'test', name])}`];
 }
 
+function lossLines(cluster: ClusterView): string[] {
+  const { name, backups: { loss, isLogSent } = {} } = cluster;
+  if (loss === undefined) return [];
+  const line = `a loss of all hosts would cost ${describeLoss(loss, Date.now())}${isLogSent ? '; the log follows the backups' : ''}`;
+  if (!couldSendLog(cluster)) return [line];
+  return [
+    line,
+    `  ${WITHOUT_LOG} To turn it on: ${commandLine(['cluster', 'configure', name, '--record-changes', 'on'])}`,
+  ];
+}
+
 function largeWritesLine({ nodes }: ClusterView): string[] {
   const wereMade = nodes.some(({ sample }) => sample?.hasLargeWrites);
   return wereMade ? ['large writes: were made, so there is no way back to a release without them'] : [];
@@ -245,6 +263,7 @@ function describeCluster(cluster: ClusterView): Lines {
     ...certificatesLine(cluster),
     ...keysLine(cluster),
     ...backupLines(cluster),
+    ...lossLines(cluster),
     ...notAppliedLines(cluster),
     ...largeWritesLine(cluster),
     ...alertsLine(cluster),

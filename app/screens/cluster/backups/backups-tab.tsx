@@ -11,6 +11,7 @@ import { Table } from '../../../ui/table.tsx';
 import { WorkRow } from '../../../ui/work-row.tsx';
 import { LazyCharts } from '../lazy-charts.tsx';
 import { backupColumns } from './backup-columns.tsx';
+import { PeriodsCard } from './periods-card.tsx';
 import { RestoreFileDialog } from './restore-dialog.tsx';
 import { ScheduledCard } from './scheduled-card.tsx';
 import { SetAsideCard } from './set-aside-card.tsx';
@@ -24,6 +25,7 @@ export function BackupsTab({ cluster }: { cluster: ClusterView }) {
     <div className="grid gap-3.5 min-[1700px]:grid-cols-[minmax(0,1fr)_560px]">
       <div className="grid content-start gap-3.5">
         <ScheduledCard cluster={cluster} />
+        <PeriodsCard cluster={cluster} />
         <BackupList cluster={cluster} />
       </div>
       <div className="grid grid-cols-[repeat(auto-fit,minmax(420px,1fr))] gap-3.5">

@@ -1,11 +1,9 @@
 /** The backups that a cluster's nodes take by themselves. */
-import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { backupStoreSchema, locationOf } from '../../../../cluster-node/contract/backups.ts';
 import { pathIn } from '../../../../electron/contract/local-paths.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import {
-  describeBackupSettings,
   describeCopies,
   describeInEffect,
   describeSchedule,
@@ -21,7 +19,7 @@ import { ChangeDialog } from '../../../actions/change-dialog.tsx';
 import { openClusterDialog } from '../../../actions/requests.ts';
 import { NotApplied } from '../../../actions/rollout/apply.tsx';
 import { stepsPreview } from '../../../actions/steps-preview.tsx';
-import { calls, perOccasion } from '../../../state/calls.ts';
+import { calls } from '../../../state/calls.ts';
 import { Busy } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
@@ -31,27 +29,16 @@ import { Prose } from '../../../ui/prose.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { backupColumns } from './backup-columns.tsx';
 import { RestoreFileDialog } from './restore-dialog.tsx';
+import { useScheduled } from './use-backups.ts';
 import { VerifyDialog } from './verify-dialog.tsx';
-
-/** A backup's further copies appear a little after it. */
-const LOOK_AGAIN_MS = 30_000;
 
 type Open = { dialog: 'store' | 'test' } | { dialog: 'verify' | 'restore' | 'save'; name: string };
 
 export function ScheduledCard({ cluster }: { cluster: ClusterView }) {
   const { clusterId, backups = { settings: {} } } = cluster;
-  const { settings: duty, lastAtUnixMs, trouble, notApplied } = backups;
+  const { trouble, notApplied } = backups;
   const isOn = takesBackups(backups);
-  const { data: found, error } = useQuery(
-    perOccasion(
-      `${lastAtUnixMs} ${describeBackupSettings(duty)}`,
-      calls.backups.scheduled.queryOptions({
-        input: { clusterId },
-        placeholderData: keepPreviousData,
-        refetchInterval: LOOK_AGAIN_MS,
-      }),
-    ),
-  );
+  const { data: found, error } = useScheduled(cluster);
   const [open, setOpen] = useState<Open | null>(null);
   const onClose = () => setOpen(null);
   const opener = (label: string, wanted: Open, size?: 'sm') => (

@@ -35,6 +35,17 @@ export function BackupScheduleDialog(props: ClusterDialogProps) {
   );
 }
 
+export function RecordChangesDialog(props: ClusterDialogProps) {
+  const { name, settings: before = {} } = props.cluster;
+  const [typed, setTyped] = useState<TypedSettings>({ recordChanges: 'on' });
+  const settings = settingsChangeOf(typed);
+  return (
+    <SaveThenApply {...props} title={`Record the changes of ${name}`} change={settings && { settings }}>
+      <SettingsFields names={['recordChanges']} before={before} typed={typed} onChange={setTyped} />
+    </SaveThenApply>
+  );
+}
+
 /** Saving changes only the desired state, so the plan that applies it follows at once. */
 function SaveThenApply(
   props: ClusterDialogProps & { title: string; change: Partial<ConfigureRequest> | null; children: ReactNode },

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { handlingOf } from '../../../../cluster-node/contract/backups.ts';
-import { describeInEffect } from '../../../contract/scheduled-backups.ts';
+import { describeInEffect, describeLoss } from '../../../contract/scheduled-backups.ts';
 import { backupCautions, backupsViewOf, sayFateOfBackups } from './backups-view.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 
@@ -53,4 +53,27 @@ it('warns of a folder on the own disk until a newer backup has left it, and of a
   expect(causes(stayed, asWanted)).toEqual([expect.stringContaining("db2's own disk")]);
   expect(causes(stayed, { ...asWanted, lastAtUnixMs: 6 })).toEqual([]);
   expect(causes(asWanted, {})).toEqual([expect.stringContaining('node-2 cannot start')]);
+});
+
+it('says what a loss of all hosts would cost, and what it does not know', () => {
+  const costOf = (status: ClusterStatus, leads = true) => {
+    const members = status.members.map((one) => ({ ...one, sample: { ...one.sample, revision: 1300 } }));
+    const { loss } = backupsViewOf({ ...status, members, leader: leads ? { memberSlot: 1 } : null } as ClusterStatus);
+    return loss && describeLoss(loss, HOUR_MS);
+  };
+  const sent = { ...asWanted, sent: { atUnixMs: 0, revision: 100 } };
+  const logged = (version: number, revision: number | null) => ({
+    ...sent,
+    log: { version, restorable: revision && { revision, untilUnixMs: HOUR_MS - 20_000 }, trouble: null },
+  });
+  expect(costOf(statusOf({}, undefined))).toContain('no backups off their hosts');
+  expect(costOf(statusOf(hourly, { ...sent, ownDiskOf: 1 }))).toContain('own disk');
+  expect(costOf(statusOf(hourly, { ...asWanted, lastAtUnixMs: null }))).toContain('has no backup');
+  expect(costOf(statusOf(hourly, logged(1, 1300), logged(2, null)))).toContain('has no backup');
+  for (const reports of [[], [{}], [asWanted], [{ ...sent, handling: handlingOf() }]])
+    expect(costOf(statusOf(hourly, ...reports))).toContain('unknown');
+  expect(costOf(statusOf(hourly, sent))).toBe('1,200 revisions, written in the last 1 h');
+  expect(costOf(statusOf(hourly, logged(1, 1000), logged(2, 1299)))).toBe('1 revision, written in the last 20 s');
+  expect(costOf(statusOf(hourly, logged(1, 1300)))).toBe('no change of a key');
+  expect(costOf(statusOf(hourly, logged(1, 1300)), false)).toBe('the writes of the last 20 s');
 });

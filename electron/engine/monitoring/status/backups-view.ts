@@ -1,10 +1,11 @@
 /** What the nodes report of a cluster's scheduled backups, and what becomes of those. Pure. */
-import { backupTroubleIn, handlingOf } from '../../../../cluster-node/contract/backups.ts';
+import { backupTroubleIn, handlingOf, locationOf } from '../../../../cluster-node/contract/backups.ts';
 import type { NodeSample } from '../../../../cluster-node/contract/sample.ts';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { Caution } from '../../../contract/diagnoses.ts';
 import {
   type BackupsView,
+  type Loss,
   type Schedule,
   sayWhatOutlivesHosts,
   takesBackups,
@@ -19,6 +20,8 @@ export function backupsViewOf(status: ClusterStatus): BackupsView {
     settings: status.cluster.duties?.backups ?? {},
     ...lastBackupOf(status),
     ...schedulesOf(status),
+    loss: sender ? { kind: 'everything', cause: 'ownDisk' } : lossOf(status),
+    ...(status.members.some(({ sample }) => sample?.backups?.log) && { isLogSent: true }),
     ...(sender && { ownDiskOfHost: hostOf(status, sender) }),
   };
 }
@@ -32,6 +35,27 @@ function lastBackupOf({ members }: ClusterStatus): Pick<BackupsView, 'lastAtUnix
   if (lastAtUnixMs === null && members.some(({ sample }) => !sample)) return { trouble };
   const [pruned] = reports.flatMap(({ pruning }) => pruning ?? []).sort((a, b) => b.atUnixMs - a.atUnixMs);
   return { lastAtUnixMs, trouble, ...(pruned?.warning && { warning: pruned.warning }) };
+}
+
+function lossOf(status: ClusterStatus): Loss {
+  const { cluster, members, leader } = status;
+  const store = cluster.duties?.backups?.store;
+  if (store === undefined) return { kind: 'everything', cause: 'noStore' };
+  const reports = members
+    .flatMap(({ sample }) => sample?.backups ?? [])
+    .filter(({ handling }) => handling?.location === locationOf(store));
+  const since = (sinceUnixMs: number, stored: number | undefined): Loss => {
+    // Another node may be behind.
+    const now = members.find(({ memberSlot }) => memberSlot === leader?.memberSlot)?.sample?.revision;
+    const revisions = now === undefined || stored === undefined ? null : Math.max(0, now - stored);
+    return { kind: 'since', sinceUnixMs, revisions };
+  };
+  const [{ restorable } = {}] = reports.flatMap(({ log }) => log ?? []).sort((a, b) => b.version - a.version);
+  if (restorable) return since(restorable.untilUnixMs, restorable.revision);
+  const [sent] = reports.flatMap((report) => report.sent ?? []).sort((a, b) => b.atUnixMs - a.atUnixMs);
+  const hasNone = restorable === null || (sent === undefined && lastBackupOf(status).lastAtUnixMs === null);
+  if (hasNone) return { kind: 'everything', cause: 'nothingSent' };
+  return sent ? since(sent.atUnixMs, sent.revision) : { kind: 'unknown' };
 }
 
 function schedulesOf({ cluster, members }: ClusterStatus): Pick<BackupsView, 'inEffect' | 'notApplied'> {

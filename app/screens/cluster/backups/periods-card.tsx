@@ -1,0 +1,80 @@
+/** What the store alone can restore, and what a loss of all hosts would cost. */
+import type { Moment, Restorable } from '../../../../cluster-node/contract/periods.ts';
+import type { ClusterView } from '../../../../electron/contract/model.ts';
+import {
+  couldSendLog,
+  describeGap,
+  describeLoss,
+  type Loss,
+  WITHOUT_LOG,
+} from '../../../../electron/contract/scheduled-backups.ts';
+import { openClusterDialog } from '../../../actions/requests.ts';
+import { useAtNow } from '../../../state/clock.ts';
+import { useEngineReached } from '../../../state/connection.ts';
+import { Button } from '../../../ui/button.tsx';
+import { Card } from '../../../ui/card.tsx';
+import { Unknown } from '../../../ui/figures.tsx';
+import { Table } from '../../../ui/table.tsx';
+import { formatClock, formatCount, formatDate } from '../../../words/format.ts';
+import { useScheduled } from './use-backups.ts';
+
+export function PeriodsCard({ cluster }: { cluster: ClusterView }) {
+  const { loss = { kind: 'unknown' }, isLogSent } = cluster.backups ?? {};
+  const { data: { periods = [], gaps = [], unknown = [] } = {}, isSuccess } = useScheduled(cluster);
+  const isCurrent = useEngineReached();
+  return (
+    <Card title="Off the hosts" aside={isLogSent && 'the log follows the backups to their store'} testId="restorable">
+      <p className="text-dim">
+        A loss of all hosts would cost {loss.kind === 'unknown' || !isCurrent ? <Unknown /> : <Cost loss={loss} />}
+      </p>
+      {couldSendLog(cluster) && (
+        <div className="mt-2 flex items-center gap-2">
+          <p className="min-w-0 flex-1 text-dim">{WITHOUT_LOG} Then any moment can be restored.</p>
+          <Button needsEngine onClick={() => openClusterDialog('recordChanges', cluster.clusterId)}>
+            Record changes…
+          </Button>
+        </div>
+      )}
+      {periods.length > 0 && <Periods periods={periods} gaps={gaps} />}
+      {isLogSent && isSuccess && periods.length === 0 && unknown.length === 0 && (
+        <p className="mt-2 text-dim">
+          No period can be restored yet. The first begins with the first backup in the store.
+        </p>
+      )}
+    </Card>
+  );
+}
+
+function Cost({ loss }: { loss: Loss }) {
+  const text = useAtNow((now) => describeLoss(loss, now));
+  return <b className={loss.kind === 'everything' ? 'font-medium text-warn' : 'font-medium text-text'}>{text}.</b>;
+}
+
+function Periods({ periods, gaps }: Restorable) {
+  const rows = [
+    ...periods.map(({ from, to, generation }) => ({
+      from,
+      to,
+      isGap: false,
+      text: `any moment: revisions ${formatCount(from.revision)} to ${formatCount(to.revision)}${generation > 1 ? `, generation ${generation}` : ''}`,
+    })),
+    ...gaps.map((gap) => ({ ...gap, isGap: true, text: `gap: ${describeGap(gap)}` })),
+  ];
+  return (
+    <div className="mt-2 max-h-60 overflow-y-auto">
+      <Table
+        className="whitespace-nowrap"
+        rows={rows.sort((a, b) => a.from.atUnixMs - b.from.atUnixMs).reverse()}
+        columns={{
+          from: ({ from }) => timeOf(from),
+          to: ({ to }) => (to === null ? 'now' : timeOf(to)),
+          'can be restored': ({ text }) => text,
+        }}
+        classes={{ 'can be restored': 'w-full whitespace-normal' }}
+        rowClass={({ isGap }) => isGap && 'text-warn'}
+      />
+    </div>
+  );
+}
+
+const timeOf = ({ atUnixMs }: Moment) => `${formatDate(atUnixMs)} ${formatClock(atUnixMs)}`;

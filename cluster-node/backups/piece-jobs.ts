@@ -1,0 +1,102 @@
+/** What jobs do with the pieces of log in a store. */
+import { createHash } from 'node:crypto';
+import { type BackupNote, type NamedBackup, NOTE_ENDING, noteIn } from '../contract/backups.ts';
+import { parseGenerationId } from '../contract/generation.ts';
+import { piecesAfter } from '../contract/periods.ts';
+import { type NamedPiece, pieceFolderOf, pieceNameStart, readPieceName } from '../contract/pieces.ts';
+import type { StoreEnds } from '../contract/shipping.ts';
+import { finishedNameOf } from './folder-store.ts';
+import { newestFirst } from './retention.ts';
+import { type Bytes, MOST_NOTE_BYTES, notedIn, type Store, textOf, verify } from './store.ts';
+
+/** Pieces and backups are dated by different clocks. */
+const SKEW_MS = 600_000;
+/** Nodes of an earlier generation may still send backups too. */
+const NOTES_TRIED = 3;
+const REMOVED_AT_ONCE = 16;
+/** What is left then goes after the next backup. */
+export const PRUNE_PIECES_MS = 120_000;
+
+/** Writes a piece and reads it back. */
+export async function putPiece(store: Store, name: string, bytes: Bytes): Promise<void> {
+  const hash = createHash('sha256');
+  let fileBytes = 0;
+  async function* hashed() {
+    for await (const chunk of bytes) {
+      hash.update(chunk);
+      fileBytes += chunk.length;
+      yield chunk;
+    }
+  }
+  await store.write(name, hashed());
+  await verify(store, { name, fileBytes, fileSha256: hash.digest('hex') });
+}
+
+/** Lists only the pieces since that time or since the newest backup. Deletes what interrupted jobs have left among them. */
+export async function endsIn(store: Store, generationId: string, sinceUnixMs: number): Promise<StoreEnds> {
+  const { clusterId } = parseGenerationId(generationId);
+  const note = await newestNoteOf(store, generationId);
+  const from = pieceNameStart(
+    clusterId,
+    Math.max(0, Math.min(sinceUnixMs, note?.createdAtUnixMs ?? Infinity) - SKEW_MS),
+  );
+  const names = await store.namesIn(pieceFolderOf(clusterId), { after: from });
+  const pieces = names.flatMap((name) => readPieceName(name) ?? []).filter((one) => one.generationId === generationId);
+  const { slot = Infinity } = note ?? {};
+  const earlier = pieces
+    .filter(({ lastSlot }) => lastSlot <= slot)
+    .sort((a, b) => a.lastSlot - b.lastSlot || a.untilUnixMs - b.untilUnixMs);
+  const last = (note && piecesAfter(note, pieces).at(-1)) ?? earlier.at(-1);
+  for (const name of names.filter((one) => readPieceName(one) === null))
+    if ((pieceIn(name)?.untilUnixMs ?? Infinity) < (last?.untilUnixMs ?? 0))
+      await store.remove(name).catch(() => undefined);
+  return {
+    backup: note && { slot, revision: note.revision, untilUnixMs: note.createdAtUnixMs },
+    log: last ? { slot: last.lastSlot, revision: last.revision, untilUnixMs: last.untilUnixMs } : null,
+  };
+}
+
+async function newestNoteOf(store: Store, generationId: string): Promise<BackupNote | null> {
+  const there = notedIn(await store.names(), parseGenerationId(generationId).clusterId).filter(
+    ({ isThere }) => isThere,
+  );
+  for (const [age, { name }] of newestFirst(there, Date.now()).slice(0, NOTES_TRIED).entries()) {
+    const note = await noteOf(store, name).catch((error: unknown) => {
+      // An older one may be in an archive.
+      if (age === 0) throw error;
+    });
+    if (note?.generationId === generationId && note.slot !== undefined) return note;
+  }
+  return null;
+}
+
+async function noteOf(store: Store, name: string): Promise<BackupNote | null> {
+  return noteIn((await textOf(store.read(name + NOTE_ENDING), MOST_NOTE_BYTES)) ?? '');
+}
+
+/** Also for an unfinished file. */
+function pieceIn(name: string): NamedPiece | null {
+  return readPieceName(finishedNameOf(name));
+}
+
+/** Deletes the pieces that lie wholly before the oldest backup that is kept. Returns why that has failed, or null. */
+export async function prunePieces(store: Store, oldest: NamedBackup): Promise<string | null> {
+  const { clusterId, createdAtUnixMs } = oldest;
+  const untilMs = performance.now() + PRUNE_PIECES_MS;
+  try {
+    const names = await store.namesIn(pieceFolderOf(clusterId), { before: pieceNameStart(clusterId, createdAtUnixMs) });
+    const note = names.length === 0 ? null : await noteOf(store, oldest.name).catch(() => null);
+    // The slots decide, because the backup's clock may have been ahead.
+    const isExpired = ({ generationId, lastSlot, untilUnixMs }: NamedPiece) =>
+      generationId === note?.generationId ? lastSlot <= (note.slot ?? 0) : untilUnixMs < createdAtUnixMs - SKEW_MS;
+    const expired = names.filter((name) => {
+      const piece = pieceIn(name);
+      return piece !== null && isExpired(piece);
+    });
+    for (let at = 0; at < expired.length && performance.now() < untilMs; at += REMOVED_AT_ONCE)
+      await Promise.all(expired.slice(at, at + REMOVED_AT_ONCE).map((name) => store.remove(name)));
+    return null;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
