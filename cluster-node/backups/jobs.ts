@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import { closeSync, writeSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { setPriority } from 'node:os';
+import { join } from 'node:path';
 import {
   backupJobSchema,
   type BackupJob,
@@ -15,7 +16,8 @@ import {
   type UnreadNote,
 } from '../contract/backup-jobs.ts';
 import type { BackupNote } from '../contract/backups.ts';
-import { pieceFolderOf, pieceName, readPieceName } from '../contract/pieces.ts';
+import { parseGenerationId } from '../contract/generation.ts';
+import { type Piece, pieceFolderOf, pieceName, readPieceName } from '../contract/pieces.ts';
 import type { StoreEnds } from '../contract/shipping.ts';
 import { formatDuration } from '../contract/wording.ts';
 import { BACKUP_END, BACKUP_MAGIC, manifestBytes } from '../formats/backup-format.ts';
@@ -35,7 +37,10 @@ export async function runBackupJob(): Promise<number> {
   const onProgress = watchOver();
   try {
     const { line, rest } = await firstLine(process.stdin);
-    await carryOut(jobIn(line), { input: rest, onProgress });
+    const job = jobIn(line);
+    // The log must keep up also on a busy host, and its jobs are short.
+    if (job.kind !== 'sendPiece' && job.kind !== 'findEnds') lowerPriority();
+    await carryOut(job, { input: rest, onProgress });
     return 0;
   } catch (error) {
     writeSync(process.stderr.fd, `${(error as Error).message}\n`);
@@ -43,13 +48,16 @@ export async function runBackupJob(): Promise<number> {
   }
 }
 
-/** Ends this process when its parent is gone or nothing moves. A signal does that even while a call hangs in NFS. */
-function watchOver(): () => void {
+function lowerPriority(): void {
   try {
     setPriority(NICENESS);
   } catch {
     // A node's unit forbids it.
   }
+}
+
+/** Ends this process when its parent is gone or nothing moves. A signal does that even while a call hangs in NFS. */
+function watchOver(): () => void {
   const parent = process.ppid;
   let idleMs = 0;
   setInterval(() => {
@@ -110,6 +118,7 @@ async function carryOut(
     case 'sendPiece': {
       const { piece, recipients } = job;
       const [store, isEncrypted] = [await toWrite(job), recipients.length > 0];
+      if (job.store.kind === 'folder' && !job.isFirst) await refuseEmptied(job.store.path, piece);
       const bytes = isEncrypted ? await encrypted(upToEnd(input), recipients) : upToEnd(input);
       return putPiece(store, pieceName(piece, { isEncrypted }), bytes);
     }
@@ -141,8 +150,18 @@ async function storeOf(store: ReachedStore, onProgress: () => void, keepFreeByte
 }
 
 /** For example because its mount is missing. */
-async function isOnLogDisk({ store, folder }: JobOf<'send' | 'sendPiece'>): Promise<boolean> {
-  return store.kind === 'folder' && (await deviceOf(store.path)) === (await stat(folder)).dev;
+async function isOnLogDisk({ kind, store, folder }: JobOf<'send' | 'sendPiece'>): Promise<boolean> {
+  if (store.kind !== 'folder') return false;
+  const device = await deviceOf(store.path);
+  // Pieces come without end, so they must not fill the system's disk either.
+  return device === (await stat(folder)).dev || (kind === 'sendPiece' && device === (await stat('/')).dev);
+}
+
+/** Otherwise the pieces would go below a mount that has gone, and seem to be safe. */
+async function refuseEmptied(path: string, { generationId }: Piece): Promise<void> {
+  await stat(join(path, pieceFolderOf(parseGenerationId(generationId).clusterId))).catch((cause: unknown) => {
+    throw new Error(`the earlier pieces are not in ${path}; check its mount`, { cause });
+  });
 }
 
 async function deviceOf(path: string): Promise<number> {

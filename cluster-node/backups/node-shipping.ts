@@ -63,11 +63,11 @@ export function shipperOf(parts: ShippingParts): LogShipper {
       throw error;
     }
   }
-  const send = async (from: number, { slot: lastSlot, ...cut }: Cut) => {
+  const send = async (from: number, { slot: lastSlot, ...cut }: Cut, isFirst: boolean) => {
     const head = { ...cut, generationId, firstSlot: from, lastSlot };
     if (lastSlot < from - 1) throw new Error(`the store has slot ${from - 1}, which this cluster has not reached`);
     const { job, limits } = await parts.prepare(log.bytesBetween(from, lastSlot));
-    await sendToStore({ ...job, kind: 'sendPiece', piece: head }, limits, bytesOf(head));
+    await sendToStore({ ...job, kind: 'sendPiece', piece: head, isFirst }, limits, bytesOf(head));
   };
   // Until the duties are read, all of it may be needed.
   parts.keep({ fromSlot: 1, mostBytes });

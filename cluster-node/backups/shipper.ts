@@ -42,7 +42,8 @@ export interface ShipperPort {
   cut(): Promise<Cut>;
   /** Pieces before that time are of no interest. */
   list(sinceUnixMs: number): Promise<StoreEnds>;
-  send(firstSlot: number, cut: Cut): Promise<void>;
+  /** `isFirst`: it follows a backup, and not another piece. */
+  send(firstSlot: number, cut: Cut, isFirst: boolean): Promise<void>;
   /** The log should be kept from this slot on. null: none of it is needed. */
   keepFrom(slot: number | null): void;
   onFailure(text: string): void;
@@ -213,7 +214,7 @@ export class LogShipper {
     // Also for a cut from earlier, this proves that the node's log is still the cluster's.
     const now = await this.#port.cut();
     const cut = this.#cuts.find(({ slot }) => slot > after.slot) ?? now;
-    await this.#port.send(after.slot + 1, cut);
+    await this.#port.send(after.slot + 1, cut, after !== before.log);
     this.#failure = null;
     const misses = after === before.log && cut === now ? 0 : before.misses;
     return { ...before, log: { slot: cut.slot, revision: cut.revision, untilUnixMs: cut.untilUnixMs }, misses };

@@ -115,6 +115,8 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
     kind: z.literal('sendPiece'),
     ...own,
     piece: pieceSchema,
+    /** It follows a backup, and not another piece. */
+    isFirst: z.boolean(),
     recipients: z.array(z.string()),
     store: reachedStoreSchema,
   }),
