@@ -14,7 +14,7 @@ import { clusterStatusOf } from './monitoring/status/cluster-status.ts';
 import { isObstacle, type ObservedCluster, type Trends } from './monitoring/status/observed-cluster.ts';
 import { clusterView, type HostObservation, hostView } from './monitoring/status/views.ts';
 import { failureOf } from './state/failures/failure.ts';
-import { latest } from './state/operations/latest.ts';
+import { latest } from './state/basics/latest.ts';
 import { generationOf, type StoredCluster } from './state/store/records.ts';
 import { unfinishedChangeOf } from './state/store/unfinished-change.ts';
 

@@ -7,6 +7,7 @@ import type { Logger } from 'pino';
 import type { NodeEvent } from '../../../../cluster-node/contract/admin.ts';
 import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-node/contract/agent.ts';
 import type { Sample } from '../../../../cluster-node/contract/sample.ts';
+import { pause } from '../../state/basics/pause.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { asNextStep, nextStepOf } from '../../state/failures/pure/advice.ts';
 import type { ShellCommand } from '../ssh/basics/shell-command.ts';
@@ -218,7 +219,7 @@ export class AgentSession {
   async #pause(milliseconds: number | null): Promise<void> {
     this.#retry = new AbortController();
     const signal = AbortSignal.any([this.#retry.signal, this.#closing.signal]);
-    if (milliseconds !== null) await (this.#options.delay ?? realDelay)(milliseconds, signal);
+    if (milliseconds !== null) await (this.#options.delay ?? pause)(milliseconds, signal);
     else if (!signal.aborted) await new Promise((resolve) => signal.addEventListener('abort', resolve));
   }
 
@@ -272,17 +273,4 @@ function timeoutOf(name: AgentCall, params: object): number {
   return name === 'start' || name === 'stop' || name === 'restart' || name === 'remove'
     ? SERVICE_TIMEOUT_MS
     : CALL_TIMEOUT_MS;
-}
-
-function realDelay(milliseconds: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal.aborted) return resolve();
-    const end = () => {
-      clearTimeout(timer);
-      signal.removeEventListener('abort', end);
-      resolve();
-    };
-    const timer = setTimeout(end, milliseconds);
-    signal.addEventListener('abort', end);
-  });
 }

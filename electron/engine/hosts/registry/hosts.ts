@@ -5,6 +5,7 @@
 import type { Logger } from 'pino';
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import { type HostAddress, type HostView, hostAddressSchema, type NewHost } from '../../../contract/model.ts';
+import { Listeners } from '../../state/basics/listeners.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { newId } from '../../state/store/ids.ts';
 import type { StoredHost } from '../../state/store/records.ts';
@@ -63,7 +64,9 @@ export class Hosts {
   /** How to log in to each host. */
   readonly targets: HostTargets;
   readonly #live = new Map<string, LiveHost>();
-  readonly #listeners = new Set<(hostId: string) => void>();
+  readonly #listeners = new Listeners<string>();
+  /** Calls the listener with a host's id when its reachability or facts change. */
+  readonly onChange = this.#listeners.add;
   /** Counts login trials. Each uses its own connection, which it closes at the end. */
   #trials = 0;
 
@@ -142,12 +145,6 @@ export class Hosts {
     if (this.#pool.known(this.targets.bare(this.get(hostId)), hostId).state.kind === 'connected') return false;
     live.reachability = unknownReachability(this.#options.clock());
     return true;
-  }
-
-  /** Calls the listener when a host's reachability or facts change. Returns a function that unsubscribes. */
-  onChange(listener: (hostId: string) => void): () => void {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
   }
 
   /** Adds the host and tries to connect. It is added even if that fails. Throws FailureError `duplicateHost`. */
@@ -280,7 +277,7 @@ export class Hosts {
     } catch (error) {
       const live = this.#live.get(hostId);
       if (live) live.reachability = withDoubt(live.reachability, failureOf(error), this.#options.clock());
-      this.#changed(hostId);
+      this.#listeners.tell(hostId);
       throw error;
     }
   }
@@ -303,7 +300,7 @@ export class Hosts {
       live.clockOffsetMs = gathered.hostUnixMs === null ? null : offset(gathered.hostUnixMs, askedAt, answeredAt);
     }
     this.#options.store.putHost({ ...this.get(hostId), facts: gathered.facts, place: gathered.place });
-    this.#changed(hostId);
+    this.#listeners.tell(hostId);
     return gathered;
   }
 
@@ -357,11 +354,7 @@ export class Hosts {
     const next = reachabilityOf(state, host.name, this.#options.clock());
     const isNews = next.state !== before.state || next.failure?.message !== before.failure?.message;
     if (isNews) live.reachability = { ...next, sinceUnixMs: sinceWhen(before, next) };
-    this.#changed(host.hostId);
-  }
-
-  #changed(hostId: string): void {
-    for (const listener of this.#listeners) listener(hostId);
+    this.#listeners.tell(host.hostId);
   }
 }
 

@@ -5,6 +5,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { Prompt } from '../../../contract/login.ts';
+import { latest } from '../../state/basics/latest.ts';
 import { type Caller, currentCaller, presentCallers } from '../../state/computer/caller.ts';
 
 export type PromptQuestion = Omit<Prompt, 'promptId'>;
@@ -50,7 +51,7 @@ export class Prompts {
     }
     const prompt = { ...question, promptId: randomUUID() };
     const { promise, resolve } = Promise.withResolvers<PromptAnswer | null>();
-    const timer = setTimeout(() => this.#settle(prompt.promptId, null), PATIENCE_MS);
+    const timer = setTimeout(() => this.answer(prompt.promptId, null), PATIENCE_MS);
     timer.unref();
     this.#open.set(prompt.promptId, { prompt, asker, answer: promise, settle: resolve });
     this.#changed();
@@ -63,37 +64,29 @@ export class Prompts {
 
   /** Returns false if the prompt is not open. `answer` null: the person declines. */
   answer(promptId: string, answer: PromptAnswer | null): boolean {
-    return this.#settle(promptId, answer);
+    const open = this.#open.get(promptId);
+    if (open === undefined) return false;
+    this.#open.delete(promptId);
+    open.settle(answer);
+    this.#changed();
+    return true;
   }
 
   /** The open prompts, now and after each change. When the last watcher leaves, open prompts are declined. */
   watch(signal: AbortSignal | undefined): AsyncGenerator<Prompt[]> {
     // A generator runs on behalf of whoever reads it.
-    return this.#watch(currentCaller(), signal);
-  }
-
-  async *#watch(caller: Caller | null, signal: AbortSignal | undefined): AsyncGenerator<Prompt[]> {
-    let wake = (): void => {};
-    let isStale = true;
-    const watcher = (): void => {
-      isStale = true;
-      wake();
-    };
-    this.#watchers.set(watcher, caller);
-    signal?.addEventListener('abort', watcher, { once: true });
-    try {
-      for (;;) {
-        if (signal?.aborted === true) return;
-        if (isStale) {
-          isStale = false;
-          yield [...this.#open.values()].filter(({ asker }) => sees(caller, asker)).map(({ prompt }) => prompt);
-        } else await new Promise<void>((resolve) => (wake = resolve));
-      }
-    } finally {
-      this.#watchers.delete(watcher);
-      signal?.removeEventListener('abort', watcher);
-      this.#declineUnheard();
-    }
+    const caller = currentCaller();
+    return latest({
+      read: () => [...this.#open.values()].filter(({ asker }) => sees(caller, asker)).map(({ prompt }) => prompt),
+      subscribe: (watcher) => {
+        this.#watchers.set(watcher, caller);
+        return () => {
+          this.#watchers.delete(watcher);
+          this.#declineUnheard();
+        };
+      },
+      signal,
+    });
   }
 
   /** The caller has left. Others may wait for the same login, so its questions go to them. */
@@ -111,22 +104,13 @@ export class Prompts {
   }
 
   #declineUnheard(): void {
-    for (const [promptId, { asker }] of this.#open) if (!this.#isHeard(asker)) this.#settle(promptId, null);
+    for (const [promptId, { asker }] of this.#open) if (!this.#isHeard(asker)) this.answer(promptId, null);
   }
 
   /** Declines all open prompts, and later ones. */
   close(): void {
     this.#isClosed = true;
-    for (const promptId of this.#open.keys()) this.#settle(promptId, null);
-  }
-
-  #settle(promptId: string, answer: PromptAnswer | null): boolean {
-    const open = this.#open.get(promptId);
-    if (open === undefined) return false;
-    this.#open.delete(promptId);
-    open.settle(answer);
-    this.#changed();
-    return true;
+    for (const promptId of this.#open.keys()) this.answer(promptId, null);
   }
 
   #changed(): void {

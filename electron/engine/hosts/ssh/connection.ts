@@ -7,6 +7,7 @@ import type { Duplex } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import pLimit, { type LimitFunction } from 'p-limit';
 import { Patience } from '../../../../cluster-node/basics/patience.ts';
+import { Listeners } from '../../state/basics/listeners.ts';
 import { limitMs } from '../../state/failures/limits.ts';
 import { enter } from './basics/concurrency-limit.ts';
 import { givenUp, orGiveUp } from './basics/give-up.ts';
@@ -88,7 +89,9 @@ export class HostConnection {
   readonly #options: SshPoolOptions;
   readonly #shared: SharedByHosts;
   readonly #commands = pLimit(CONCURRENT_COMMANDS);
-  readonly #listeners = new Set<(state: HostConnectionState) => void>();
+  readonly #listeners = new Listeners<HostConnectionState>();
+  /** Calls the listener after each change of the state. */
+  readonly onState = this.#listeners.add;
   #state: HostConnectionState = { kind: 'idle' };
   #link: Link | null = null;
   #connecting: Promise<Link> | null = null;
@@ -115,12 +118,6 @@ export class HostConnection {
 
   get target(): SshTarget {
     return this.#target;
-  }
-
-  /** Calls the listener after each change. Returns a function that unsubscribes. */
-  onState(listener: (state: HostConnectionState) => void): () => void {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
   }
 
   /** Sets a new login or new jump hosts for the next connection. User, address and port must be the same. */
@@ -384,6 +381,6 @@ export class HostConnection {
 
   #setState(state: HostConnectionState): void {
     this.#state = state;
-    for (const listener of this.#listeners) listener(state);
+    this.#listeners.tell(state);
   }
 }

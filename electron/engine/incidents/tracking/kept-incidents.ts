@@ -1,6 +1,7 @@
 /** The incidents and their thresholds in the fleet file, and which notifications were sent. */
 import { type Incident, type Thresholds, thresholdsSchema } from '../../../contract/incidents.ts';
-import { latest } from '../../state/operations/latest.ts';
+import { latest } from '../../state/basics/latest.ts';
+import { Listeners } from '../../state/basics/listeners.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { IncidentLog } from './pure/incident-log.ts';
 import { type KeptSymptom, keptSymptomSchema } from './pure/kept-symptom.ts';
@@ -12,7 +13,7 @@ const THRESHOLDS = ['setting', 'incidentThresholds'] as const;
 export class KeptIncidents {
   readonly #store: FleetStore;
   readonly #log: IncidentLog;
-  readonly #listeners = new Set<() => void>();
+  readonly #listeners = new Listeners();
   #saved: readonly KeptSymptom[];
   #thresholds: Thresholds;
 
@@ -39,11 +40,7 @@ export class KeptIncidents {
   }
 
   watch(signal?: AbortSignal): AsyncGenerator<Incident[], void, void> {
-    const subscribe = (onChange: () => void) => {
-      this.#listeners.add(onChange);
-      return () => this.#listeners.delete(onChange);
-    };
-    return latest({ read: () => this.list(), subscribe, signal });
+    return latest({ read: () => this.list(), subscribe: this.#listeners.add, signal });
   }
 
   /** Runs `work` and stores what it changed. */
@@ -72,7 +69,7 @@ export class KeptIncidents {
   #save(): void {
     const { symptoms } = this.#log;
     if (symptoms === this.#saved) return;
-    for (const listener of this.#listeners) listener();
+    this.#listeners.tell();
     const before = new Map(this.#saved.map((symptom) => [symptom.incidentId, symptom]));
     for (const symptom of symptoms) {
       const { incidentId } = symptom;

@@ -17,7 +17,7 @@ import type { Forecast, HostHealth, HostHealthSummary, NodeWatch } from '../../.
 import { diskSubject } from '../../../contract/metrics.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import { latest } from '../../state/operations/latest.ts';
+import { latest } from '../../state/basics/latest.ts';
 import type { LiveContext } from '../live/context.ts';
 import { FRESH_MS } from '../status/observed-cluster.ts';
 import { queryHistory } from '../telemetry/query.ts';
@@ -94,7 +94,7 @@ export class HostHealths {
   watch(signal?: AbortSignal): AsyncGenerator<HostHealthSummary[], void, void> {
     return latest({
       read: () => this.list(),
-      subscribe: (onChange) => this.#options.history.onSecond(onChange),
+      subscribe: this.#options.history.onSecond,
       minIntervalMs: WATCH_INTERVAL_MS,
       signal,
     });

@@ -3,13 +3,13 @@
  * second, and each returns at most one page. So a node that logs too much does not overload its host, the engine or the
  * reader. Omitted lines are counted.
  */
-import { setTimeout as pause } from 'node:timers/promises';
 import type {
   JournalBatch,
   JournalCursor,
   JournalPageRequest,
   JournalWatchRequest,
 } from '../../../contract/journal.ts';
+import { pause } from '../../state/basics/pause.ts';
 import { mergeEntries } from './merge.ts';
 import { type JournalParts, type LogSource, readSource, type SourcePage, sourcesOf } from './source.ts';
 
@@ -72,11 +72,11 @@ export async function* watchJournal(
       followed.set(source.sourceId, known);
       return known.ask(source, parts.clock);
     });
-    await Promise.race([Promise.all(round), pause(PATIENCE_MS, undefined, { signal }).catch(() => {})]);
+    await Promise.race([Promise.all(round), pause(PATIENCE_MS, signal)]);
     const news = sources.flatMap(({ sourceId }) => followed.get(sourceId)?.news() ?? []);
     if (news.length > 0)
       yield { entries: mergeEntries(news.map((page) => page.entries)), sources: news.map((page) => page.source) };
-    await pause(INTERVAL_MS, undefined, { signal }).catch(() => {});
+    await pause(INTERVAL_MS, signal);
   }
 }
 

@@ -5,6 +5,7 @@
  * observations are a gap, until a late sample or a flight record fills it.
  */
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
+import { Listeners } from '../../state/basics/listeners.ts';
 import { figuresOf, figuresOfSample, type Moment, RECENT_MS } from './figures.ts';
 import type { Observations } from './observations.ts';
 import type { Frame } from './rings/frame.ts';
@@ -22,7 +23,9 @@ export class History {
   readonly rings = new Rings(HISTORY_SECONDS);
   /** null: history is kept in memory only. */
   readonly store: HistoryStore | null;
-  readonly #listeners = new Set<() => void>();
+  readonly #listeners = new Listeners();
+  /** Calls the listener after each recorded second. */
+  readonly onSecond = this.#listeners.add;
   #late = 0;
   readonly #lateFrames: Frame[] = [];
   #lateFilledAtUnixMs = 0;
@@ -51,7 +54,7 @@ export class History {
   append(frame: Frame): void {
     if (!this.rings.append(frame)) return;
     this.store?.put(frame);
-    for (const listener of this.#listeners) listener();
+    this.#listeners.tell();
   }
 
   /** Adds past seconds, oldest first, where nothing is known. Rejects with HistoryUnavailableError. */
@@ -66,12 +69,6 @@ export class History {
     }
     await this.store?.fill(piece);
     if (isChanged) this.fills += 1;
-  }
-
-  /** Calls the listener after each recorded second. Returns a function that unsubscribes. */
-  onSecond(listener: () => void): () => void {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
   }
 
   /** Counts batches with several seconds, which a subscription sends if its reader is slow. */

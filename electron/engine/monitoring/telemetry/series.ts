@@ -1,5 +1,6 @@
 /** The subscription of charts: first the history of a time window, then one row per second. */
 import { clusterMetrics, hostMetrics, nodeMetrics, type SeriesBatch, seriesKey } from '../../../contract/series.ts';
+import { latest } from '../../state/basics/latest.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { History } from './history.ts';
 import { queryHistory } from './query.ts';
@@ -42,15 +43,15 @@ export function clusterSeries(
  * nothing queues up.
  */
 export async function* liveSeries(request: SeriesRequest): AsyncGenerator<SeriesBatch, void, void> {
-  const { history, keys } = request;
+  const { history, keys, signal } = request;
   const { rings } = history;
   const seconds = Math.floor(request.windowMs / 1000);
   let sentUpTo = rings.headUnixMs;
   let appended = 0;
   let { fills } = history;
   yield await whole(request, sentUpTo);
-  while (await nextSecond(history, sentUpTo, request.signal)) {
-    const head = rings.headUnixMs ?? 0;
+  for await (const head of latest({ read: () => rings.headUnixMs, subscribe: history.onSecond, signal })) {
+    if (head === null || head === sentUpTo) continue;
     const missed = sentUpTo === null ? seconds : (head - sentUpTo) / 1000;
     sentUpTo = head;
     appended += missed;
@@ -69,20 +70,4 @@ async function whole({ history, keys, windowMs }: SeriesRequest, headUnixMs: num
   const question = { keys: [...keys], fromUnixMs, toUnixMs: headUnixMs, maxPoints: MAX_POINTS, mean: false };
   const { atUnixMs, series, notice } = await queryHistory(history, { ...question, source: 'own' }, headUnixMs);
   return { reset: true, notice, atUnixMs, series };
-}
-
-/** Waits for a second after `afterUnixMs`. Returns false if the reader has left. */
-function nextSecond(history: History, afterUnixMs: number | null, signal: AbortSignal | undefined): Promise<boolean> {
-  if (signal?.aborted) return Promise.resolve(false);
-  if (history.rings.headUnixMs !== afterUnixMs) return Promise.resolve(true);
-  return new Promise((resolve) => {
-    const end = (more: boolean) => {
-      unsubscribe();
-      signal?.removeEventListener('abort', left);
-      resolve(more);
-    };
-    const left = () => end(false);
-    const unsubscribe = history.onSecond(() => end(true));
-    signal?.addEventListener('abort', left);
-  });
 }

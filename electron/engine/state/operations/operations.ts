@@ -8,11 +8,11 @@
 import type { Logger } from 'pino';
 import type { Operation, OperationStep } from '../../../contract/model.ts';
 import { type Remedy } from '../../../contract/remedies.ts';
+import { latest } from '../basics/latest.ts';
 import { FailureError, failureOf, isAbort } from '../failures/failure.ts';
 import { remediesOf } from '../failures/pure/advice.ts';
 import { newId } from '../store/ids.ts';
 import type { FleetStore } from '../store/store.ts';
-import { latest } from './latest.ts';
 
 const PROGRESS_INTERVAL_MS = 100;
 

@@ -11,6 +11,7 @@ import type { DatabaseSync, SQLInputValue } from 'node:sqlite';
 import type { z } from 'zod';
 import { type FaultView, faultViewSchema, type Operation, operationSchema } from '../../../contract/model.ts';
 import { type TimelineEvent, timelineEventSchema } from '../../../contract/timeline-event.ts';
+import { Listeners } from '../basics/listeners.ts';
 import { FailureError } from '../failures/failure.ts';
 import { corruptFile, openFleetFile } from './fleet-file.ts';
 import {
@@ -53,8 +54,12 @@ export class FleetStore {
   #hostsById: Map<string, StoredHost> | null = null;
   /** The operations that were listed last. Each snapshot of the fleet lists the same ones again. */
   #listed = new Map<string, Operation>();
-  readonly #changeListeners = new Set<() => void>();
-  readonly #eventListeners = new Set<(event: TimelineEvent) => void>();
+  readonly #changeListeners = new Listeners();
+  readonly #eventListeners = new Listeners<TimelineEvent>();
+  /** Calls the listener after each change of hosts, clusters, members or faults. */
+  readonly onChange = this.#changeListeners.add;
+  /** Calls the listener with each new event. */
+  readonly onEvent = this.#eventListeners.add;
 
   constructor(options: { path: string; clock: () => number }) {
     this.#path = options.path;
@@ -65,14 +70,6 @@ export class FleetStore {
 
   close(): void {
     this.#database.close();
-  }
-
-  /**
-   * Calls the listener after each change of hosts, clusters, members or faults. Returns a function that unsubscribes.
-   */
-  onChange(listener: () => void): () => void {
-    this.#changeListeners.add(listener);
-    return () => this.#changeListeners.delete(listener);
   }
 
   /** Runs `change` in a transaction. */
@@ -345,14 +342,8 @@ export class FleetStore {
       JSON.stringify(dated),
     ]);
     const kept = timelineEventSchema.parse({ ...dated, eventId: Number(added.lastInsertRowid) });
-    for (const listener of this.#eventListeners) listener(kept);
+    this.#eventListeners.tell(kept);
     return kept;
-  }
-
-  /** Calls the listener with each new event. Returns a function that unsubscribes. */
-  onEvent(listener: (event: TimelineEvent) => void): () => void {
-    this.#eventListeners.add(listener);
-    return () => this.#eventListeners.delete(listener);
   }
 
   /** Like `#read`, but from the cache if nothing was written since. */
@@ -385,7 +376,7 @@ export class FleetStore {
 
   #changed(): void {
     this.#known.clear();
-    for (const listener of this.#changeListeners) listener();
+    this.#changeListeners.tell();
   }
 
   #run(sql: string, values: SQLInputValue[]) {

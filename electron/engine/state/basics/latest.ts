@@ -1,0 +1,35 @@
+/**
+ * Yields the current value, then the new one after each change. A slow reader skips intermediate values, so nothing
+ * queues up.
+ */
+import { orAborted } from '../../../contract/or-aborted.ts';
+import { pause } from './pause.ts';
+
+export interface LatestOptions<T> {
+  readonly read: () => T;
+  /** Calls `onChange` after each change. Returns a function that unsubscribes. */
+  readonly subscribe: (onChange: () => void) => () => void;
+  /** Minimum time between two values. Default: 0. */
+  readonly minIntervalMs?: number;
+  /** Returns true for the last value. */
+  readonly isLast?: (value: T) => boolean;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export async function* latest<T>(options: LatestOptions<T>): AsyncGenerator<T, void, void> {
+  const { read, subscribe, minIntervalMs, isLast, signal } = options;
+  let changed = Promise.withResolvers<void>();
+  const unsubscribe = subscribe(() => changed.resolve());
+  try {
+    while (!signal?.aborted) {
+      changed = Promise.withResolvers<void>();
+      const value = read();
+      yield value;
+      if (isLast?.(value)) return;
+      if (minIntervalMs) await pause(minIntervalMs, signal);
+      await orAborted(changed.promise, signal).catch(() => undefined);
+    }
+  } finally {
+    unsubscribe();
+  }
+}
