@@ -4,6 +4,7 @@ import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
 import { namedIn } from '../../../../cluster-node/contract/node-config.ts';
 import { nameSchema } from '../../../contract/model.ts';
 import { settingTexts } from '../../../contract/settings.ts';
+import { jsonAs } from '../../state/basics/attempt.ts';
 import { certificatesIn } from '../../state/certificates/certificates.ts';
 import { fingerprintOf } from '../../state/certificates/validity.ts';
 import { FailureError } from '../../state/failures/failure.ts';
@@ -44,11 +45,7 @@ const namedSchema = z.object({ cluster: z.object({ name: nameSchema }) });
 
 /** The name in a record that is not verified yet. Only used to search. */
 function nameIn(text: string): string | null {
-  try {
-    return namedSchema.parse(JSON.parse(text)).cluster.name;
-  } catch {
-    return null;
-  }
+  return jsonAs(namedSchema, text)?.cluster.name ?? null;
 }
 
 export interface Believed {

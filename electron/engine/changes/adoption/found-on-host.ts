@@ -11,6 +11,7 @@ import { loginFor } from '../../hosts/port/host-port.ts';
 import { hasFolder } from '../../hosts/port/probes.ts';
 import type { ReadingScript } from '../../hosts/port/script.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
+import { jsonAs } from '../../state/basics/attempt.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 
@@ -112,7 +113,7 @@ function parseFound(stdout: string): Pick<FoundOnHost, 'records' | 'nodes'> {
     const launch = launchedFrom(launches.get(nodeId));
     return {
       nodeId,
-      config: configOf(configs.get(nodeId)),
+      config: jsonAs(nodeConfigSchema, configs.get(nodeId)),
       duties: dutiesIn(texts('duties').get(nodeId) ?? ''),
       tls: new Map(
         [...certificateFiles, ...keyFiles].flatMap((name) => {
@@ -129,14 +130,6 @@ function parseFound(stdout: string): Pick<FoundOnHost, 'records' | 'nodes'> {
 
 function decoded(base64: string): string {
   return Buffer.from(base64, 'base64').toString('utf8');
-}
-
-function configOf(text: string | undefined): FoundNode['config'] {
-  try {
-    return nodeConfigSchema.parse(JSON.parse(text ?? ''));
-  } catch {
-    return null;
-  }
 }
 
 /** The versions are the names of the folders that contain the two files. */

@@ -7,6 +7,7 @@ import { createCipheriv, createDecipheriv, createPrivateKey, randomBytes, scrypt
 import { promisify } from 'node:util';
 import * as z from 'zod';
 import { clusterIdSchema, nameSchema } from '../../../contract/model.ts';
+import { jsonAs } from '../../state/basics/attempt.ts';
 import { certificatesIn, type KeyPair } from '../../state/certificates/certificates.ts';
 import type { Issuer } from '../../state/certificates/issuer.ts';
 import { FailureError } from '../../state/failures/failure.ts';
@@ -69,7 +70,9 @@ export async function sealAuthority(portable: PortableAuthority, passphrase: str
 
 /** Throws FailureError `badKeyFile`, `wrongPassphrase`. */
 export async function openAuthority(text: string, passphrase: string): Promise<PortableAuthority> {
-  const { tag, sealedKey, ...open } = parseSealed(text);
+  const sealed = jsonAs(sealedSchema, text);
+  if (sealed === null) throw badFile('it is no export of a cluster’s keys, or one of a later version');
+  const { tag, sealedKey, ...open } = sealed;
   const key = await keyFrom(passphrase, Buffer.from(open.kdf.salt, 'base64'));
   const secret = unseal({ tag, sealedKey, open }, key);
   const [own = secret, ofIssuer] = secret.match(/-----BEGIN PRIVATE KEY-----[^-]+-----END PRIVATE KEY-----\n/g) ?? [];
@@ -82,14 +85,6 @@ export async function openAuthority(text: string, passphrase: string): Promise<P
     pair,
     ...(ofIssuer && { issuer: { chain: certificatesIn(secret), key: ofIssuer } }),
   };
-}
-
-function parseSealed(text: string): z.infer<typeof sealedSchema> {
-  try {
-    return sealedSchema.parse(JSON.parse(text));
-  } catch {
-    throw badFile('it is no export of a cluster’s keys, or one of a later version');
-  }
 }
 
 function unseal(

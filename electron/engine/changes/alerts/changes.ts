@@ -15,6 +15,7 @@ import { type AlertChange, mailServerIn, type NewReceiver } from '../../../contr
 import { describeProxy } from '../../../contract/proxy.ts';
 import { ignoresPartOf } from '../../monitoring/status/alerts.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import { attempt } from '../../state/basics/attempt.ts';
 import { certificatesIn } from '../../state/certificates/certificates.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type DutiesFacts, observeDuties, planDuties, type WantedDuties } from '../install/cluster/duties.ts';
@@ -207,12 +208,9 @@ export function receiverOf(given: NewReceiver): { receiver: Receiver; secrets: S
 
 /** Keeps only the certificates, because the file may also hold a key. */
 function authoritiesIn(text: string): string {
-  try {
-    const found = certificatesIn(text).map((one) => new X509Certificate(one).toString());
-    if (found.length > 0) return found.join('');
-  } catch {
-    // A damaged certificate is refused like a missing one.
-  }
+  // A damaged certificate is refused like a missing one.
+  const found = attempt(() => certificatesIn(text).map((one) => new X509Certificate(one).toString()));
+  if (found?.length) return found.join('');
   throw new FailureError({
     kind: 'badInput',
     message: "The receiver's CA is no certificate in PEM form.",

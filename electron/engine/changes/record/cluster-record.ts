@@ -10,6 +10,7 @@ import * as z from 'zod';
 import { hasOwnNetwork } from '../../../contract/host-network.ts';
 import { hostAddressSchema } from '../../../contract/model.ts';
 import { newClusterSettings } from '../../../contract/settings.ts';
+import { jsonAs } from '../../state/basics/attempt.ts';
 import type { KeyPair } from '../../state/certificates/certificates.ts';
 import { fingerprintOf } from '../../state/certificates/validity.ts';
 import {
@@ -130,7 +131,9 @@ export interface SignedRecord {
 
 /** `authorities`: certificates as PEM. Throws RangeError with the reason if the record is not valid. */
 export function verifyRecord(text: string, authorities: readonly string[]): SignedRecord {
-  const { signature: found, ...signed } = parseObject(text);
+  const fields = jsonAs(objectSchema, text);
+  if (fields === null) throw new RangeError('it is not a record');
+  const { signature: found, ...signed } = fields;
   const signature = signatureSchema.safeParse(found);
   if (!signature.success) throw new RangeError('it is not signed');
   const { authority, value } = signature.data;
@@ -151,32 +154,16 @@ export function verifyRecord(text: string, authorities: readonly string[]): Sign
 
 /** The number in a record, without verifying it. null: none. */
 export function claimedSequence(text: string): number | null {
-  try {
-    return numberedSchema.parse(JSON.parse(text)).sequence;
-  } catch {
-    return null;
-  }
+  return jsonAs(numberedSchema, text)?.sequence ?? null;
 }
 
 /** The authority that the file claims as its signer, unverified. null: none. */
 export function claimedAuthority(text: string): string | null {
-  try {
-    return signedSchema.parse(JSON.parse(text)).signature.authority;
-  } catch {
-    return null;
-  }
+  return jsonAs(signedSchema, text)?.signature.authority ?? null;
 }
 
 export function digestOf(text: string): string {
   return createHash('sha256').update(text).digest('hex');
-}
-
-function parseObject(text: string): Record<string, unknown> {
-  try {
-    return objectSchema.parse(JSON.parse(text));
-  } catch {
-    throw new RangeError('it is not a record');
-  }
 }
 
 function signedBytes(record: object): Buffer {

@@ -4,6 +4,7 @@
  * read and written by the host's shell (`host-scripts.ts`), so each of these fields is on its own line.
  */
 import * as z from 'zod';
+import { jsonAs } from '../../state/basics/attempt.ts';
 
 /**
  * Seconds until the lock expires, unless it is renewed. Long enough for a laptop that sleeps briefly, or a slow host.
@@ -41,9 +42,5 @@ export function lockLines(lock: Omit<LockFile, 'formatVersion' | 'bootId' | 'exp
 
 /** null: not a lock of Synod. */
 export function ownerIn(text: string): LockOwner | null {
-  try {
-    return lockFileSchema.parse(JSON.parse(text)).owner;
-  } catch {
-    return null;
-  }
+  return jsonAs(lockFileSchema, text)?.owner ?? null;
 }

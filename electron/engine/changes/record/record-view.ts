@@ -1,6 +1,7 @@
 /** Converts lock and record to the console's view. */
 import type { SharedRecord } from '../../../contract/adoption.ts';
 import type { Failure } from '../../../contract/model.ts';
+import { attempt } from '../../state/basics/attempt.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { verifyRecord } from './cluster-record.ts';
 import { type Judging, refuseOthersRecords, type SeenOn } from './judge.ts';
@@ -42,15 +43,10 @@ function ownerOf({ who, title, sinceUnixMs }: { who: string; title: string; sinc
 }
 
 function newestIn(seen: readonly SeenOn[], { authorities }: Judging): SharedRecord['record'] {
-  const records = seen.flatMap(({ kept: { recordText } }) => {
-    if (recordText === null) return [];
-    try {
-      return [verifyRecord(recordText, authorities).record];
-    } catch {
-      // `whyBehind` reports the invalid record.
-      return [];
-    }
-  });
+  // `whyBehind` reports an invalid record.
+  const records = seen.flatMap(
+    ({ kept }) => attempt(() => verifyRecord(kept.recordText ?? '', authorities).record) ?? [],
+  );
   const newest = records.toSorted((a, b) => b.sequence - a.sequence)[0];
   if (newest === undefined) return null;
   const { title, who, startedAtUnixMs, result } = newest.lastOperation;

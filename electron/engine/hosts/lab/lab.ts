@@ -11,6 +11,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, open, readFile, realpath, rm, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { jsonAs } from '../../state/basics/attempt.ts';
 import { ownUser } from '../../state/computer/own-user.ts';
 import { writeDurably } from '../../state/computer/private-files.ts';
 import { failureOf } from '../../state/failures/failure.ts';
@@ -197,7 +198,7 @@ type RunningServer = Pick<ListeningReport, 'identity' | 'hosts'>;
  * hosts it serves.
  */
 async function runningServer(root: string): Promise<RunningServer | null> {
-  const report = parseReport((await readIfPresent(labLayout(root).server)) ?? '');
+  const report = jsonAs(serverReportSchema, await readIfPresent(labLayout(root).server));
   if (report?.kind === 'listening' && (await isAlive(report.identity))) {
     // In a copy of a lab's folder, this is the server of the original.
     const owner = await labRootOf(report.identity.pid);
@@ -205,14 +206,6 @@ async function runningServer(root: string): Promise<RunningServer | null> {
   }
   const identity = await findLabServer(root);
   return identity === null ? null : { identity, hosts: [] };
-}
-
-function parseReport(text: string): ServerReport | null {
-  try {
-    return serverReportSchema.parse(JSON.parse(text));
-  } catch {
-    return null;
-  }
 }
 
 function serves(report: RunningServer, state: LabState): boolean {

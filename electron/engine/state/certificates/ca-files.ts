@@ -3,6 +3,7 @@
  * other text such as Vault's JSON.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
+import { attempt } from '../basics/attempt.ts';
 import { FailureError } from '../failures/failure.ts';
 import { loadX509 } from './certificates.ts';
 import { partsOf, TAG, valuesIn } from './der.ts';
@@ -106,14 +107,6 @@ function locked(passphrase: string | null): FailureError {
     message: passphrase === null ? 'The key is encrypted.' : 'The passphrase does not open the key.',
     nextStep: "Try again with the key's passphrase.",
   });
-}
-
-function attempt<T>(work: () => T): T | null {
-  try {
-    return work();
-  } catch {
-    return null;
-  }
 }
 
 /** "O=Example, CN=Issuing CA" */

@@ -3,6 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { RENEW_CERTIFICATES_BEFORE_MS, wayToRenew } from '../../../contract/certificates.ts';
+import { attempt } from '../basics/attempt.ts';
 import { type Advice, advice } from '../failures/pure/advice.ts';
 import { certificatesIn } from './certificates.ts';
 import { readNotes } from './key-notes.ts';
@@ -47,41 +48,40 @@ export class CertificateDates {
     const before = this.#known.get(clusterId);
     if (before?.changedAtMs === changedAtMs) return before.known;
     const isSettled = Math.abs(Date.now() - changedAtMs) > SETTLED_AFTER_MS;
-    const known = knownIn(folder);
+    const known = attempt(() => knownIn(folder));
     if (isSettled) this.#known.set(clusterId, { changedAtMs, known });
     return known;
   }
 }
 
+/** Throws if a file cannot be read. */
 function knownIn(folder: string): Known | null {
-  try {
-    const files = readdirSync(folder);
-    const read = (name: string) => (files.includes(name) ? readFileSync(join(folder, name), 'utf8') : '');
-    const authorities = certificatesIn(read('ca.pem'));
-    if (authorities.length === 0) return null;
-    const own = authorities.find((certificate) => isPair({ certificate, key: read('ca.key') }));
-    const rotation = files.includes(ROTATION_FILE) ? rotationSchema.parse(JSON.parse(read(ROTATION_FILE))) : null;
-    const { copied, leftOut } = readNotes(folder);
-    const isSuperseded = own !== undefined && own !== authorities.at(-1) && !rotation?.authority;
-    const replacing = rotation?.phase === 'handOut' ? 'paused' : 'interrupted';
-    const keepsFormer = own !== undefined && authorities.length > 1 ? 'keepsFormer' : null;
-    const ends = files.filter((name) => name.endsWith('.pem')).map((name) => ({ name, end: endOrNull(read(name)) }));
-    const damaged = ends.flatMap(({ name, end }) => (end === null ? join(folder, name) : []));
-    return {
-      expireAtUnixMs: Math.min(...ends.flatMap(({ end }) => end ?? [])),
-      keys: {
-        authorityKey: own === undefined || isSuperseded ? 'missing' : own === copied ? 'copied' : 'onlyHere',
-        replacement: isSuperseded ? 'superseded' : rotation === null ? keepsFormer : replacing,
-        leftOut,
-        newestSinceUnixMs: Math.max(...authorities.map((one) => new X509Certificate(one).validFromDate.getTime())),
-        ...(rotation && { ifAbandoned: ifAbandoned(rotation, { folder, own }) }),
-        ...(rotation?.isOrdered && { isAuthorityOrdered: true }),
-        ...(damaged.length > 0 && { damaged }),
-      },
-    };
-  } catch {
-    return null;
-  }
+  const files = readdirSync(folder);
+  const read = (name: string) => (files.includes(name) ? readFileSync(join(folder, name), 'utf8') : '');
+  const authorities = certificatesIn(read('ca.pem'));
+  if (authorities.length === 0) return null;
+  const own = authorities.find((certificate) => isPair({ certificate, key: read('ca.key') }));
+  const rotation = files.includes(ROTATION_FILE) ? rotationSchema.parse(JSON.parse(read(ROTATION_FILE))) : null;
+  const { copied, leftOut } = readNotes(folder);
+  const isSuperseded = own !== undefined && own !== authorities.at(-1) && !rotation?.authority;
+  const replacing = rotation?.phase === 'handOut' ? 'paused' : 'interrupted';
+  const keepsFormer = own !== undefined && authorities.length > 1 ? 'keepsFormer' : null;
+  const ends = files
+    .filter((name) => name.endsWith('.pem'))
+    .map((name) => ({ name, end: attempt(() => endOf(read(name))) }));
+  const damaged = ends.flatMap(({ name, end }) => (end === null ? join(folder, name) : []));
+  return {
+    expireAtUnixMs: Math.min(...ends.flatMap(({ end }) => end ?? [])),
+    keys: {
+      authorityKey: own === undefined || isSuperseded ? 'missing' : own === copied ? 'copied' : 'onlyHere',
+      replacement: isSuperseded ? 'superseded' : rotation === null ? keepsFormer : replacing,
+      leftOut,
+      newestSinceUnixMs: Math.max(...authorities.map((one) => new X509Certificate(one).validFromDate.getTime())),
+      ...(rotation && { ifAbandoned: ifAbandoned(rotation, { folder, own }) }),
+      ...(rotation?.isOrdered && { isAuthorityOrdered: true }),
+      ...(damaged.length > 0 && { damaged }),
+    },
+  };
 }
 
 function ifAbandoned(rotation: Rotation, { folder, own }: { folder: string; own: string | undefined }): Abandoned {
@@ -90,14 +90,6 @@ function ifAbandoned(rotation: Rotation, { folder, own }: { folder: string; own:
   const issued = existsSync(next) ? readdirSync(next) : [];
   const isOldValid = own !== undefined && isValidAt(own, Date.now());
   return canGoBack(rotation, { issued, isOldValid }) ? 'oldAuthority' : 'newAuthority';
-}
-
-function endOrNull(certificate: string): number | null {
-  try {
-    return endOf(certificate);
-  } catch {
-    return null;
-  }
 }
 
 /** For a plan: one sentence for each thing to do about the certificates. */

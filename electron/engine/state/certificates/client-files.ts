@@ -7,6 +7,7 @@ import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isRevoked, lastCommonName, plainSerial, type Revoked } from '../../../../cluster-node/contract/trust.ts';
 import type { IssuedCertificate } from '../../../contract/cas.ts';
+import { attempt } from '../basics/attempt.ts';
 import { writeDurably } from '../computer/private-files.ts';
 import { issue, type KeyPair, userLeaf } from './certificates.ts';
 import { loadCertificate, loadKey, pairNamesIn, savePair } from './key-files.ts';
@@ -102,9 +103,5 @@ async function pathsOf(folder: string): Promise<PairPath[]> {
 /** null: it is missing or damaged. */
 async function readAt({ folder, name }: PairPath): Promise<X509Certificate | null> {
   const text = await loadCertificate([folder], name);
-  try {
-    return new X509Certificate(text ?? '');
-  } catch {
-    return null;
-  }
+  return attempt(() => new X509Certificate(text ?? ''));
 }

@@ -3,6 +3,7 @@ import { hash } from 'node:crypto';
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Duties, type DutiesFile, dutiesText, secretsSchema } from '../../../../cluster-node/contract/duties.ts';
+import { jsonAs } from '../basics/attempt.ts';
 import { writeDurably } from '../computer/private-files.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { StoredCluster } from '../store/records.ts';
@@ -21,17 +22,15 @@ export async function dutiesOf(dir: string, { duties, name }: StoredCluster): Pr
   if (duties === undefined) return null;
   const path = join(dir, FILE);
   const text = (await readText(pendingPath(dir, duties))) ?? (await readText(path));
-  try {
-    return { duties, secrets: secretsSchema.parse(JSON.parse(text ?? '{}')) };
-  } catch {
-    // The parser's message may quote a secret.
-    throw new FailureError({
-      kind: 'storeCorrupt',
-      message: `${path} is damaged.`,
-      nextStep: `Take ${name} over from its hosts again, which have a copy.`,
-      remedies: [{ kind: 'adoptCluster', cluster: name }],
-    });
-  }
+  const secrets = jsonAs(secretsSchema, text ?? '{}');
+  if (secrets !== null) return { duties, secrets };
+  // The failure has no cause, because the parser's message may quote a secret.
+  throw new FailureError({
+    kind: 'storeCorrupt',
+    message: `${path} is damaged.`,
+    nextStep: `Take ${name} over from its hosts again, which have a copy.`,
+    remedies: [{ kind: 'adoptCluster', cluster: name }],
+  });
 }
 
 /** Wherever this is interrupted, the stored duties have their own secrets, so none goes to another server. */

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
+import { attempt } from '../basics/attempt.ts';
 import { writeDurably } from '../computer/private-files.ts';
 
 const notesSchema = z.object({
@@ -14,11 +15,7 @@ export type KeyNotes = z.infer<typeof notesSchema>;
 
 /** A missing or damaged file has no notes. */
 export function readNotes(dir: string): KeyNotes {
-  try {
-    return notesSchema.parse(JSON.parse(readFileSync(join(dir, 'notes.json'), 'utf8')));
-  } catch {
-    return { leftOut: [] };
-  }
+  return attempt(() => notesSchema.parse(JSON.parse(readFileSync(join(dir, 'notes.json'), 'utf8')))) ?? { leftOut: [] };
 }
 
 export async function changeNotes(dir: string, change: Partial<KeyNotes>): Promise<void> {

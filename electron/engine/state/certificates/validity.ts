@@ -1,6 +1,7 @@
 /** Questions about certificates in PEM form: who signed them, and when they can be used. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../contract/certificates.ts';
+import { attempt } from '../basics/attempt.ts';
 import { type KeyPair, leafValidity } from './certificates.ts';
 
 /** In milliseconds since 1970. */
@@ -23,11 +24,7 @@ export function isSignedBy(certificate: string, authority: string): boolean {
 
 /** False if the key belongs to another certificate, or if one of them is damaged. */
 export function isPair({ certificate, key }: KeyPair): boolean {
-  try {
-    return new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key));
-  } catch {
-    return false;
-  }
+  return attempt(() => new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key))) ?? false;
 }
 
 export interface Clocks {

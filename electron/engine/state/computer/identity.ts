@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { attempt } from '../basics/attempt.ts';
 
 /** What tells a running system from others. null: unknown, as on macOS and Windows. */
 export interface Identity {
@@ -22,9 +23,5 @@ export function isSameInstallation(one: Omit<Identity, 'bootId'>, other: Omit<Id
 }
 
 function lineOf(path: string): string | null {
-  try {
-    return readFileSync(path, 'utf8').trim() || null;
-  } catch {
-    return null;
-  }
+  return attempt(() => readFileSync(path, 'utf8').trim()) || null;
 }

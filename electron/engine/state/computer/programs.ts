@@ -3,6 +3,7 @@ import { type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child
 import { accessSync, constants, readdirSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, isAbsolute, join } from 'node:path';
+import { attempt } from '../basics/attempt.ts';
 import { callerEnvironment } from './caller.ts';
 import { folderIn } from './folders.ts';
 import { ownUser } from './own-user.ts';
@@ -39,12 +40,7 @@ export function findProgram(names: readonly string[], searchPath = callerPath())
 }
 
 function isExecutable(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK);
-    return true;
-  } catch {
-    return false;
-  }
+  return attempt(() => accessSync(path, constants.X_OK)) !== null;
 }
 
 const BROWSERS = {
@@ -79,19 +75,11 @@ const PIPES = '\\\\.\\pipe\\';
 export function usualSshAgent(environment = callerEnvironment()): string | null {
   const named = environment['SSH_AUTH_SOCK'];
   if (named || system !== 'windows') return named || null;
-  const pipes = pipeNames();
+  const pipes = attempt(() => readdirSync(PIPES)) ?? [];
   const name =
     pipes.find((pipe) => pipe === 'openssh-ssh-agent') ??
     pipes.find((pipe) => pipe.startsWith(`pageant.${ownUser().username}.`));
   return name === undefined ? null : `${PIPES}${name}`;
-}
-
-function pipeNames(): string[] {
-  try {
-    return readdirSync(PIPES);
-  } catch {
-    return [];
-  }
 }
 
 const LOGIN_SHELL_WITHIN_MS = 5000;

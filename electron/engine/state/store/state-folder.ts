@@ -7,6 +7,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import * as z from 'zod';
+import { attempt } from '../basics/attempt.ts';
 import { makePrivateFile, makePrivateFolder } from '../computer/private-files.ts';
 import { FailureError, isDiskFull } from '../failures/failure.ts';
 
@@ -59,7 +60,8 @@ function lockFolder(path: string, ownerFile: string): DatabaseSync {
   } catch (error) {
     lock.close();
     if (!isLocked(error)) throw unusable(path, error);
-    const owner = readOwner(ownerFile);
+    // The owner may have taken the lock, but not have written its process id yet.
+    const owner = attempt(() => ownerSchema.parse(JSON.parse(readFileSync(ownerFile, 'utf8'))));
     throw new FailureError(
       {
         kind: 'stateFolderInUse',
@@ -68,13 +70,5 @@ function lockFolder(path: string, ownerFile: string): DatabaseSync {
       },
       { cause: error },
     );
-  }
-}
-
-function readOwner(file: string): z.infer<typeof ownerSchema> | null {
-  try {
-    return ownerSchema.parse(JSON.parse(readFileSync(file, 'utf8')));
-  } catch {
-    return null; // The owner has taken the lock but has not written its process id yet.
   }
 }

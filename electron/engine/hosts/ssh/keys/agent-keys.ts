@@ -4,7 +4,9 @@
  */
 import ssh2, { type BaseAgent, type IdentityCallback, type ParsedKey } from 'ssh2';
 import { decodeText, SECRET_FILE_BYTES } from '../../../../contract/text-file.ts';
+import { attempt } from '../../../state/basics/attempt.ts';
 import { readSmallFile } from '../../../state/computer/small-file.ts';
+import { WireReader } from '../basics/wire.ts';
 import { openKey } from './private-key.ts';
 
 type Key = ParsedKey | string | Buffer;
@@ -72,24 +74,14 @@ function publicPartOf(privateKey: string): string | null {
     const opened = openKey(Buffer.from(privateKey));
     if (opened.kind !== 'open') return null;
     const parsed = ssh2.utils.parseKey(opened.key, opened.passphrase);
-    return 'getPublicSSH' in parsed ? parsed.getPublicSSH().toString('base64') : null;
+    return parsed instanceof Error ? null : wireOf(parsed) || null;
   }
-  const bytes = Buffer.from(body, 'base64');
-  let at = 'openssh-key-v1\0'.length;
-  const next = (): Buffer => {
-    const length = bytes.readUInt32BE(at);
-    at += 4 + length;
-    return bytes.subarray(at - length, at);
-  };
-  try {
-    next();
-    next();
-    next();
-    at += 4;
-    return next().toString('base64');
-  } catch {
-    return null;
-  }
+  const reader = new WireReader(Buffer.from(body, 'base64').subarray('openssh-key-v1\0'.length));
+  return attempt(() => {
+    for (let skipped = 0; skipped < 3; skipped++) reader.string();
+    reader.uint32();
+    return reader.string().toString('base64');
+  });
 }
 
 function wireOf(key: Key): string {

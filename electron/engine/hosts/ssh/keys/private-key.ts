@@ -5,6 +5,7 @@
 import { createPrivateKey, type KeyObject, randomBytes } from 'node:crypto';
 import ssh2 from 'ssh2';
 import { decodeText } from '../../../../contract/text-file.ts';
+import { wireOf } from '../basics/wire.ts';
 
 /** `key`: text that ssh2 can read, with `passphrase` if it is encrypted. */
 export type OpenedKey =
@@ -34,12 +35,8 @@ export function openKey(file: Buffer, passphrase?: string): OpenedKey {
     return { kind: 'open', key: forSsh2(key), passphrase: undefined };
   } catch (error) {
     const isLocked = /BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: 4,ENCRYPTED/.test(text.toString('latin1'));
-    return isLocked ? { kind: 'locked' } : { kind: 'unusable', cause: unusable(parsed, error) };
+    return isLocked ? { kind: 'locked' } : { kind: 'unusable', cause: new Error(parsed.message, { cause: error }) };
   }
-}
-
-function unusable(parsed: Error, cause: unknown): Error {
-  return new Error(parsed.message, { cause });
 }
 
 function forSsh2(key: KeyObject): Buffer {
@@ -59,31 +56,14 @@ function forSsh2(key: KeyObject): Buffer {
 function openSshFormOf(key: KeyObject): Buffer {
   const { x = '', d = '' } = key.export({ format: 'jwk' });
   const [point, seed] = [Buffer.from(x, 'base64url'), Buffer.from(d, 'base64url')];
-  const type = Buffer.from('ssh-ed25519');
+  const publicKey = wireOf('ssh-ed25519', point);
   const check = randomBytes(4);
-  const secret = Buffer.concat([
-    check,
-    check,
-    ...[type, point, Buffer.concat([seed, point]), Buffer.alloc(0)].map(sized),
-  ]);
+  const secret = Buffer.concat([check, check, publicKey, wireOf(Buffer.concat([seed, point]), '')]);
   const padding = Buffer.from(Array.from({ length: (8 - (secret.length % 8)) % 8 }, (_, at) => at + 1));
-  const none = Buffer.from('none');
-  const one = Buffer.from([0, 0, 0, 1]);
-  const whole = Buffer.concat([
-    Buffer.from('openssh-key-v1\0'),
-    ...[none, none, Buffer.alloc(0)].map(sized),
-    one,
-    sized(Buffer.concat([type, point].map(sized))),
-    sized(Buffer.concat([secret, padding])),
-  ]);
+  const fields = wireOf('none', 'none', '', 1, publicKey, Buffer.concat([secret, padding]));
+  const whole = Buffer.concat([Buffer.from('openssh-key-v1\0'), fields]);
   const lines = whole.toString('base64').match(/.{1,70}/g) ?? [];
   return Buffer.from(
     ['-----BEGIN OPENSSH PRIVATE KEY-----', ...lines, '-----END OPENSSH PRIVATE KEY-----', ''].join('\n'),
   );
-}
-
-function sized(bytes: Buffer): Buffer {
-  const length = Buffer.alloc(4);
-  length.writeUInt32BE(bytes.length);
-  return Buffer.concat([length, bytes]);
 }
