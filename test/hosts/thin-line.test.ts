@@ -1,5 +1,8 @@
 /** An upload and other commands on one connection, over a line whose router holds many seconds of data. */
 import { randomBytes } from 'node:crypto';
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { sh } from '../../electron/engine/hosts/ssh/basics/shell-command.ts';
 import { SshPool } from '../../electron/engine/hosts/ssh/pool.ts';
@@ -31,8 +34,10 @@ describe.skipIf(obstacle !== null)(`a line of 600 kbit/s (skipped: ${obstacle})`
       const connection = await pool.connection({ ...login, ...openSsh });
       const stop = new AbortController();
       let told = 0;
+      const localPath = join(mkdtempSync(join(tmpdir(), 'upload-')), 'random');
+      writeFileSync(localPath, randomBytes(4_000_000));
       const sending = upload(connection, {
-        source: { content: randomBytes(4_000_000) },
+        localPath,
         remotePath: name,
         mode: 0o600,
         onProgress: ({ sentBytes }) => (told = sentBytes),

@@ -128,11 +128,11 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
 
   describe('upload', () => {
     const content = randomBytes(12_000_000);
-    const request = (name: string): UploadRequest => ({
-      source: { content },
-      remotePath: join(place.folder, 'up', name, 'file'),
-      mode: 0o750,
-    });
+    const request = (name: string, bytes: Buffer = content): UploadRequest => {
+      const localPath = join(place.folder, `source-${name}-${bytes === content ? 'usual' : 'own'}`);
+      if (!existsSync(localPath)) writeFileSync(localPath, bytes);
+      return { localPath, remotePath: join(place.folder, 'up', name, 'file'), mode: 0o750 };
+    };
 
     it('puts a file in place with its mode, and the second time does nothing', async () => {
       const first = await upload(connection, request('plain'));
@@ -147,13 +147,13 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
     });
 
     it('replaces another file of the same size', async () => {
-      await upload(connection, { ...request('other'), source: { content: Buffer.alloc(content.length) } });
+      await upload(connection, request('other', Buffer.alloc(content.length)));
       expect(await upload(connection, request('other'))).toMatchObject({ outcome: 'uploaded' });
       expect(readFileSync(request('other').remotePath).equals(content)).toBe(true);
     });
 
     it('takes an empty file', async () => {
-      await upload(connection, { ...request('empty'), source: { content: Buffer.alloc(0) } });
+      await upload(connection, request('empty', Buffer.alloc(0)));
       expect(statSync(request('empty').remotePath).size).toBe(0);
     });
 
@@ -185,7 +185,7 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
     it('goes on where an interrupted one stopped that was compressed', async () => {
       // Shrinks only by half, so that the rest cannot be under way when the connection is cut.
       const text = Buffer.from(content.toString('hex'));
-      const order: UploadRequest = { ...request('shortened'), source: { content: text }, compress: true };
+      const order: UploadRequest = { ...request('shortened', text), compress: true };
       const other = new SshPool({ knownHostsPaths: [] });
       const doomed = await other.connection(place.target);
       const cut = upload(doomed, { ...order, onProgress: ({ sentBytes }) => sentBytes > 6_000_000 && other.close() });
@@ -261,7 +261,7 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
     it('names a local file that is not there', async () => {
       const missing = upload(connection, {
         ...request('missing'),
-        source: { localPath: join(place.folder, 'nowhere') },
+        localPath: join(place.folder, 'nowhere'),
       });
       await expect(missing).rejects.toMatchObject({ kind: 'localFile' });
     });

@@ -15,8 +15,8 @@ const MOST_RATIO = 1.3;
 
 export async function compareTransfers({ lab, folder, job }: Pick<Site, 'lab' | 'folder' | 'job'>, bytes: number) {
   const host = lab.host(4);
-  const [content, path] = [randomBytes(bytes), join(folder, 'random')];
-  writeFileSync(path, content);
+  const path = join(folder, 'random');
+  writeFileSync(path, randomBytes(bytes));
   const { address, sshPort: port, keyPath } = host;
   const auth = { kind: 'key', path: keyPath } as const;
   const transports = { builtin: {}, openssh: { openSsh: { alias: address, configPaths: [], auth, secrets: nobody } } };
@@ -28,7 +28,7 @@ export async function compareTransfers({ lab, folder, job }: Pick<Site, 'lab' | 
     up: {
       plain: () => ssh('<', 'cat > plain'),
       own: (connection: HostConnection, remotePath: string) =>
-        upload(connection, { source: { content }, remotePath, mode: 0o600 }),
+        upload(connection, { localPath: path, remotePath, mode: 0o600 }),
     },
     down: {
       plain: () => ssh('>', 'cat plain'),

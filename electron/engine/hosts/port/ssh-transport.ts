@@ -23,12 +23,11 @@ export function sshSession(executor: Executor): HostSession {
       const { stdout } = await executor.exec(command, { ...options, stdin });
       return script.read(stdout, input);
     },
-    upload: async ({ localPath, compress, ...file }, signal) =>
+    upload: async ({ compress, ...file }, signal) =>
       upload(executor, {
         ...file,
-        source: { localPath },
-        alsoAt: localPath,
-        compress: compress === 'always' || (await isCompressible(localPath)),
+        alsoAt: file.localPath,
+        compress: compress === 'always' || (await isCompressible(file.localPath)),
         signal,
       }),
   };

@@ -7,11 +7,12 @@ import type { Duplex } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import pLimit, { type LimitFunction } from 'p-limit';
 import { Patience } from '../../../../cluster-node/basics/patience.ts';
+import { orAborted } from '../../../contract/or-aborted.ts';
 import { Listeners } from '../../state/basics/listeners.ts';
 import { limitMs } from '../../state/failures/limits.ts';
 import { enter } from './basics/concurrency-limit.ts';
-import { givenUp, orGiveUp } from './basics/give-up.ts';
 import {
+  givenUp,
   isSessionShortage,
   type Link,
   LOGIN_SHELL,
@@ -47,14 +48,10 @@ export interface SshPoolOptions {
   connectTimeoutMs?: number | undefined;
   /** Default: 5,000. After three intervals without an answer, the host is lost. */
   keepaliveIntervalMs?: number | undefined;
-  /** Maximum number of simultaneous attempts to connect. Default: 6. By default, sshd refuses more than 10. */
-  concurrentConnects?: number | undefined;
   /** How long a connection may take to answer after sleep or a change of network. Default: 3,000. */
   probeTimeoutMs?: number | undefined;
   /** Node executable for questions of the system's ssh. Default: the one of this process. */
   nodePath?: string | undefined;
-  /** How sleep and network changes are detected. */
-  senses?: WakeSenses | undefined;
   /** Random numbers from 0 to 1. Default: Math.random. */
   random?: (() => number) | undefined;
 }
@@ -114,10 +111,6 @@ export class HostConnection {
 
   get state(): HostConnectionState {
     return this.#state;
-  }
-
-  get target(): SshTarget {
-    return this.#target;
   }
 
   /** Sets a new login or new jump hosts for the next connection. User, address and port must be the same. */
@@ -375,8 +368,13 @@ export class HostConnection {
     });
   }
 
+  /** Ends a wait for a connection or a channel when the signal aborts. Then calls `abandon`. */
   #orGiveUp<T>(promise: Promise<T>, signal: AbortSignal | undefined, abandon?: () => void): Promise<T> {
-    return orGiveUp(promise, { host: this.label, signal, abandon });
+    return orAborted(promise, signal).catch((error: unknown) => {
+      if (!signal?.aborted) throw error;
+      abandon?.();
+      throw givenUp(this.label, signal);
+    });
   }
 
   #setState(state: HostConnectionState): void {

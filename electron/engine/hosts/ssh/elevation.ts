@@ -45,8 +45,8 @@ esac
 `;
 
 /** Asks the host and changes nothing. Throws SshError. */
-export async function findRights(connection: Executor, signal?: AbortSignal): Promise<Rights> {
-  const { stdout } = await connection.exec(scriptFromStdin, { stdin: rightsScript, signal });
+export async function findRights(connection: Executor): Promise<Rights> {
+  const { stdout } = await connection.exec(scriptFromStdin, { stdin: rightsScript });
   const [kind = '', ...rest] = (stdout.trim().split('\n').at(-1) ?? '').split(' ');
   if (kind === 'root') return { kind };
   if (kind === 'sudo' || kind === 'password') return { kind, needsTerminal: rest[0] === 'terminal' };

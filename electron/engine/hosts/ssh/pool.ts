@@ -5,6 +5,9 @@ import { HostConnection, type SharedByHosts, type SshPoolOptions, type WaitOptio
 import { WAKE_LOOK_MS, WakeWatch } from './wake.ts';
 import { openWayOver } from './way.ts';
 
+/** By default, sshd refuses more than 10 simultaneous attempts. */
+const CONCURRENT_CONNECTS = 6;
+
 export class SshPool {
   readonly #connections = new Map<string, HostConnection>();
   readonly #hops = new Map<string, HostConnection>();
@@ -16,10 +19,10 @@ export class SshPool {
 
   constructor(options: SshPoolOptions) {
     this.#options = options;
-    const watch = new WakeWatch(options.senses);
+    const watch = new WakeWatch();
     this.#wakeTimer = setInterval(() => watch.look() && this.wake(), WAKE_LOOK_MS).unref();
     this.#shared = {
-      connects: pLimit(options.concurrentConnects ?? 6),
+      connects: pLimit(CONCURRENT_CONNECTS),
       openWay: openWayOver((hop) => this.#hop(hop)),
       ended: this.#ended.signal,
     };

@@ -6,6 +6,7 @@
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
+import { posix } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { spareFullCollections } from '../../state/computer/garbage.ts';
@@ -22,7 +23,7 @@ import {
 import type { Executor } from './elevation.ts';
 
 export interface UploadRequest {
-  source: { localPath: string } | { content: Uint8Array };
+  localPath: string;
   /** Absolute, or relative to the home folder. Its folder is created if missing. */
   remotePath: string;
   /**
@@ -95,17 +96,7 @@ export async function upload(connection: Executor, request: UploadRequest): Prom
 }
 
 async function describeSource(connection: Executor, request: UploadRequest): Promise<BlockSource> {
-  const { source } = request;
-  if ('content' in source) {
-    const { content } = source;
-    const sha256 = request.sha256 ?? createHash('sha256').update(content).digest('hex');
-    return {
-      totalBytes: content.length,
-      sha256,
-      read: (from, end) => Readable.from(chunksOf(content.subarray(from, end))),
-    };
-  }
-  const { localPath } = source;
+  const { localPath } = request;
   try {
     const totalBytes = (await stat(localPath)).size;
     const sha256 = request.sha256 ?? (await sha256OfFile(localPath));
@@ -132,10 +123,6 @@ export async function sha256OfFile(path: string): Promise<string> {
   return hash.digest('hex');
 }
 
-function* chunksOf(content: Uint8Array): Generator<Uint8Array> {
-  for (let at = 0; at < content.length; at += READ_CHUNK_BYTES) yield content.subarray(at, at + READ_CHUNK_BYTES);
-}
-
 async function probe(
   connection: Executor,
   file: BlockSource,
@@ -144,7 +131,7 @@ async function probe(
   const path = request.remotePath;
   const part = partOf(request);
   const also = request.alsoAt ?? '';
-  const command = sh`${DIGEST_OF}; umask 077; mkdir -p -- ${folderOf(path)} || exit 1
+  const command = sh`${DIGEST_OF}; umask 077; mkdir -p -- ${posix.dirname(path)} || exit 1
 if [ -f ${path} ] && [ "$(wc -c < ${path})" -eq ${file.totalBytes} ] &&
   [ "$(digest_of ${path})" = ${file.sha256} ]; then chmod ${octal(request.mode)} ${path}; echo placed
 elif [ -f ${part} ] && [ ! -L ${part} ]; then wc -c < ${part}
@@ -212,7 +199,7 @@ function receiveCommand(
   [ "$(digest_of ${part})" = ${sha256} ] || { rm -f -- ${part}; exit ${WRONG_DIGEST}; }
   chmod ${octal(request.mode)} ${part} && sync ${part} && mv -f -- ${part} ${path} || exit 1
 ) || { code=$?; [ -f ${path} ] && [ "$(digest_of ${path})" = ${sha256} ] || exit $code; rm -f -- ${part}; sync ${path} || exit 1; }
-sync ${folderOf(path)} || exit 1
+sync ${posix.dirname(path)} || exit 1
 LC_ALL=C TZ=UTC stat -c ${IDENTITY_FORMAT} ${path} 2>/dev/null || true`;
 }
 
@@ -239,11 +226,6 @@ async function withDiskFull<T>(connection: Executor, request: UploadRequest, run
 
 function partOf({ remotePath, partPath }: UploadRequest): string {
   return partPath ?? `${remotePath}.part`;
-}
-
-function folderOf(path: string): string {
-  const slash = path.lastIndexOf('/');
-  return slash === -1 ? '.' : slash === 0 ? '/' : path.slice(0, slash);
 }
 
 function octal(mode: number): string {

@@ -96,6 +96,20 @@ export function notStarted(place: { host: string; command: ShellCommand }, cause
   });
 }
 
+export function givenUp(host: string, signal: AbortSignal): SshError {
+  const timedOut = (signal.reason as Error | undefined)?.name === 'TimeoutError';
+  return new SshError({
+    kind: timedOut ? 'timeout' : 'aborted',
+    host,
+    problem: timedOut
+      ? 'the timeout expired before the command could be sent'
+      : 'it was cancelled before anything was sent',
+    nextStep: timedOut
+      ? 'Nothing was run. Check that the host is up and not overloaded; then try again.'
+      : 'Nothing was run.',
+  });
+}
+
 export function noSessionFree(place: { host: string; command: ShellCommand }): SshError {
   return new SshError({
     kind: 'timeout',

@@ -111,8 +111,9 @@ export class Login {
   /** Asks for the passphrase until the key opens or there are no new answers. */
   async #encryptedKey(auth: Way<'key'>, text: Buffer): Promise<AnyAuthMethod | null> {
     let last: string | null = null;
-    for (let tries = 0; auth.passphrase !== undefined && tries < MAX_TRIES; tries++) {
-      const passphrase = await this.#secret(auth.passphrase, last !== null);
+    const ask = auth.passphrase;
+    for (let tries = 0; ask !== undefined && tries < MAX_TRIES; tries++) {
+      const passphrase = await this.#fromOperator(() => ask(last !== null));
       if (passphrase === null || passphrase === last) break;
       const opened = openKey(text, passphrase);
       if (opened.kind === 'open') return this.#key(auth.path, opened);
@@ -146,7 +147,7 @@ export class Login {
   async #passwordMethod(auth: Way<'password'>, allowed: Accepted): Promise<AnyAuthMethod | null> {
     const byPrompt = !accepts(allowed, 'password');
     if (byPrompt && !accepts(allowed, 'keyboard-interactive')) return this.#skip('password: not accepted by the host');
-    const password = await this.#secret(auth.password, this.#lastPassword !== null);
+    const password = await this.#fromOperator(() => auth.password(this.#lastPassword !== null));
     if (password === null) return this.#skip('password: none was given');
     if (password === this.#lastPassword) return null;
     this.#lastPassword = password;
@@ -183,20 +184,15 @@ export class Login {
   async #answers(auth: Way<'interactive'>, questions: Questions): Promise<readonly string[]> {
     // Hosts send a final request without questions, which needs no person.
     if (questions.prompts.length === 0) return [];
-    this.#watch.waitingForSecret(true);
-    try {
-      return (await auth.answer(questions).catch(() => null)) ?? [];
-    } finally {
-      this.#watch.waitingForSecret(false);
-    }
+    return (await this.#fromOperator(() => auth.answer(questions))) ?? [];
   }
 
-  async #secret(ask: SecretCallback, wasWrong: boolean): Promise<string | null> {
+  /** null: the operator has declined. The error is dropped, because its text might contain typed input. */
+  async #fromOperator<T>(ask: () => Promise<T>): Promise<T | null> {
     this.#watch.waitingForSecret(true);
     try {
-      return await ask(wasWrong);
+      return await ask();
     } catch {
-      // The operator declined. The error is dropped, because its text might contain typed input.
       return null;
     } finally {
       this.#watch.waitingForSecret(false);

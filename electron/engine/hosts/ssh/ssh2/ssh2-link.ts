@@ -1,7 +1,7 @@
 /** A connection of Synod's own SSH after the login. */
 import { createSecretKey } from 'node:crypto';
 import type { Duplex } from 'node:stream';
-import type { Client, ClientChannel } from 'ssh2';
+import type { Client, ClientCallback, ClientChannel } from 'ssh2';
 import {
   type Link,
   LOGIN_SHELL,
@@ -29,43 +29,24 @@ export function ssh2Link(client: Client, host: string): Link {
   // ssh2 counts only answers to its keepalives as signs of life, and those may wait behind a download.
   innerOf(client)._sock?.on('data', innerOf(client)._resetKA);
   return {
-    start: async (command) =>
-      await new Promise<RunningCommand>((resolve, reject) => {
-        const fail = (cause: unknown): void => reject(notStarted({ host, command }, cause));
-        try {
-          client.exec(underPosixShell(command), (error, channel) => {
-            if (error === undefined) resolve(watch(channel, client));
-            else fail(error);
-          });
-        } catch (error) {
-          fail(error);
-        }
-      }),
-    openShell: async ({ columns, rows }) =>
-      await new Promise<RunningShell>((resolve, reject) => {
-        const fail = (cause: unknown): void => reject(notStarted({ host, command: LOGIN_SHELL }, cause));
-        try {
-          client.shell({ term: TERMINAL_TYPE, cols: columns, rows, width: 0, height: 0 }, (error, channel) => {
-            if (error !== undefined) return fail(error);
-            const resize = (size: TerminalSize) => channel.setWindow(size.rows, size.columns, 0, 0);
-            resolve(Object.assign(watch(channel, client), { resize }));
-          });
-        } catch (error) {
-          fail(error);
-        }
-      }),
-    forward: async (place) =>
-      await new Promise((resolve, reject) => {
-        const fail = (cause: Error & { reason?: number }): void => reject(notForwarded(host, place, cause));
-        try {
-          client.forwardOut('127.0.0.1', 0, place.address, place.port, (error, channel) => {
-            if (error === undefined) resolve(channel);
-            else fail(error);
-          });
-        } catch (error) {
-          fail(error as Error);
-        }
-      }),
+    start: (command) =>
+      openChannel(
+        (answer) => client.exec(underPosixShell(command), answer),
+        (channel) => watch(channel, client),
+      ).catch((cause: unknown) => Promise.reject(notStarted({ host, command }, cause))),
+    openShell: ({ columns, rows }) =>
+      openChannel(
+        (answer) => client.shell({ term: TERMINAL_TYPE, cols: columns, rows, width: 0, height: 0 }, answer),
+        (channel) => {
+          const resize = (size: TerminalSize) => channel.setWindow(size.rows, size.columns, 0, 0);
+          return Object.assign(watch(channel, client), { resize });
+        },
+      ).catch((cause: unknown) => Promise.reject(notStarted({ host, command: LOGIN_SHELL }, cause))),
+    forward: (place) =>
+      openChannel(
+        (answer) => client.forwardOut('127.0.0.1', 0, place.address, place.port, answer),
+        (channel) => channel,
+      ).catch((cause: Error) => Promise.reject(notForwarded(host, place, cause))),
     ending: () => ending,
     onEnd: (listener) => void ended.then(listener),
     close: () => {
@@ -75,6 +56,13 @@ export function ssh2Link(client: Client, host: string): Link {
     },
     destroy: () => client.destroy(),
   };
+}
+
+/** `wrap` runs in ssh2's callback, so it misses no event of the channel. */
+function openChannel<T>(request: (answer: ClientCallback) => void, wrap: (channel: ClientChannel) => T): Promise<T> {
+  return new Promise((resolve, reject) =>
+    request((error, channel) => (error ? reject(error) : resolve(wrap(channel)))),
+  );
 }
 
 /**
