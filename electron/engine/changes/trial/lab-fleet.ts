@@ -101,21 +101,17 @@ async function bringUp(parts: LabParts, count: number, run: OperationRun): Promi
     { ...WHOLE, step: 'Start hosts' },
     { ...WHOLE, step: 'Add hosts' },
   ]);
-  let state: LabState | null = null;
-  await run.step({ ...WHOLE, step: 'Start hosts' }, async () => {
+  const { lab } = await run.step({ ...WHOLE, step: 'Start hosts' }, async () => {
     const before = await labStatus(root);
-    state = await labUp({ root, hosts: count, server: { execPath: resources.nodeExecutable, script } });
-    const isUnchanged = before.running && before.state?.hosts.length === state.hosts.length;
-    return { state: isUnchanged ? 'unchanged' : 'succeeded', detail: `${state.hosts.length} SSH servers` };
+    const lab = await labUp({ root, hosts: count, server: { execPath: resources.nodeExecutable, script } });
+    const isUnchanged = before.running && before.state?.hosts.length === lab.hosts.length;
+    return { state: isUnchanged ? 'unchanged' : 'succeeded', detail: `${lab.hosts.length} SSH servers`, lab };
   });
-  const made = state as LabState | null;
-  if (made === null) throw new Error('the lab gave no state');
-  let hosts: StoredHost[] = [];
-  await run.step({ ...WHOLE, step: 'Add hosts' }, async () => {
-    hosts = await Promise.all(made.hosts.map((host) => addHost(parts, made, host)));
-    return { state: 'succeeded', detail: hosts.map((host) => host.name).join(', ') };
+  const added = await run.step({ ...WHOLE, step: 'Add hosts' }, async () => {
+    const hosts = await Promise.all(lab.hosts.map((host) => addHost(parts, lab, host)));
+    return { state: 'succeeded', detail: hosts.map((host) => host.name).join(', '), hosts };
   });
-  return hosts;
+  return added.hosts;
 }
 
 /** Adds the host to the fleet, or updates its port, which may change when a lab is started again. */

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { writeDurably } from '../../state/computer/private-files.ts';
 import { FailureError } from '../../state/failures/failure.ts';
+import { readIfPresent } from '../ssh/config/world.ts';
 
 /** Environment variable of all processes on a lab's hosts. They inherit it, so they can be found. */
 export const LAB_ROOT_VARIABLE = 'SYNOD_LAB_ROOT';
@@ -132,12 +133,4 @@ function parseState(path: string, text: string): LabState {
 /** Replaces a JSON file atomically. */
 export async function writeJson(path: string, value: unknown): Promise<void> {
   await writeDurably(path, `${JSON.stringify(value, null, 2)}\n`);
-}
-
-/** null: the file does not exist. */
-export async function readIfPresent(path: string): Promise<string | null> {
-  return await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT' || error.code === 'ENOTDIR') return null;
-    throw error;
-  });
 }

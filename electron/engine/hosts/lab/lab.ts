@@ -16,6 +16,7 @@ import { ownUser } from '../../state/computer/own-user.ts';
 import { writeDurably } from '../../state/computer/private-files.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { fingerprintOf, knownHostName } from '../ssh/basics/known-hosts.ts';
+import { readIfPresent } from '../ssh/config/world.ts';
 import { newKeyPair } from '../ssh/keys/key-pair.ts';
 import { withLabLock } from './lab-lock.ts';
 import { endLabProcesses, findLabServer, labRootOf } from './lab-processes.ts';
@@ -27,7 +28,6 @@ import {
   LONGEST_ROOT_BYTES,
   labLayout,
   makeRoot,
-  readIfPresent,
   readLabState,
   writeJson,
 } from './lab-state.ts';

@@ -11,8 +11,13 @@ export type ProcessIdentity = z.infer<typeof processIdentitySchema>;
 
 /** null: the process does not exist, or has ended and is a zombie. */
 export async function identify(pid: number): Promise<ProcessIdentity | null> {
-  const startedAt = await startFromProc(pid);
-  return startedAt === null ? null : { pid, startedAt };
+  const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => '');
+  // proc(5): the second field is the process's name in parentheses, which may contain anything. Field 3 is the state,
+  // field 22 the start time.
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  const [state, startedAt] = [fields[0], fields[19]];
+  if (startedAt === undefined || state === 'X' || (state === 'Z' && !(await hasOtherThreads(pid)))) return null;
+  return { pid, startedAt };
 }
 
 export async function isAlive(identity: ProcessIdentity): Promise<boolean> {
@@ -29,16 +34,6 @@ export async function signalProcess(identity: ProcessIdentity, signal: NodeJS.Si
     if ((error as NodeJS.ErrnoException).code === 'ESRCH') return false;
     throw error;
   }
-}
-
-async function startFromProc(pid: number): Promise<string | null> {
-  const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => null);
-  if (stat === null) return null;
-  // proc(5): the second field is the process's name in parentheses, which may contain anything. Field 3 is the state,
-  // field 22 the start time.
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  if (fields[0] === 'X' || (fields[0] === 'Z' && !(await hasOtherThreads(pid)))) return null;
-  return fields[19] ?? null;
 }
 
 /** While a process is being killed, it may look like a zombie although its other threads still hold files and ports. */

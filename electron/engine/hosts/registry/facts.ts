@@ -11,6 +11,7 @@ import { shellQuote } from '../ssh/basics/shell-command.ts';
 import { type Disk, diskFunction, parseDisk } from './disk.ts';
 import { type LoginLife, lingeringLines, parseLoginLife } from './lingering.ts';
 import { type OwnAddress, ownAddressLines, parseOwnAddress } from './own-address.ts';
+import { kibibytes, linesAfter, numberIn, parseValues } from './script-output.ts';
 
 /** An address and port that a program listens on. `0.0.0.0` and `::` are all addresses. */
 export interface Listener {
@@ -117,8 +118,7 @@ const rawSchema = z.object({
 
 /** Throws FailureError `badFacts` if this is not the output of `factsScript`. */
 export function parseFacts(stdout: string, at: { host: string; nowUnixMs: number }): GatheredFacts {
-  const { values, listeners } = linesOf(stdout);
-  const parsed = rawSchema.safeParse(values);
+  const parsed = parseValues(rawSchema, stdout);
   if (!parsed.success)
     throw new FailureError(
       {
@@ -134,9 +134,7 @@ export function parseFacts(stdout: string, at: { host: string; nowUnixMs: number
   const [kernelName = '', hostname, kernel, architecture] = raw.uname.split(' ');
   const [homeDevice = '', homeInode = ''] = raw.homeStat.split(' ');
   const homeDisk = parseDisk(stdout, 'home');
-  const ofClients = stdout
-    .split('\n')
-    .flatMap((line) => (line.startsWith(OF_CLIENTS) ? [line.slice(OF_CLIENTS.length)] : []));
+  const ofClients = linesAfter(stdout, OF_CLIENTS);
   return {
     facts: hostFactsSchema.parse({
       os: shellWord(raw.os) || kernelName,
@@ -147,7 +145,7 @@ export function parseFacts(stdout: string, at: { host: string; nowUnixMs: number
       user: raw.user,
       home: raw.home,
       machineId: raw.machineId || null,
-      cpuCount: count(raw.cpuCount),
+      cpuCount: numberIn(raw.cpuCount),
       memoryBytes: kibibytes(raw.memoryKib),
       homeFreeBytes: homeDisk?.freeBytes ?? null,
       serviceManager: raw.serviceManager,
@@ -160,7 +158,7 @@ export function parseFacts(stdout: string, at: { host: string; nowUnixMs: number
     life: parseLoginLife(stdout, raw),
     ownAddress: parseOwnAddress(stdout),
     ...(ofClients.length > 0 && { ownClientAddress: parseOwnAddress(ofClients.join('\n')) }),
-    listeners,
+    listeners: linesAfter(stdout, 'listener=').map(parseListener),
     hostUnixMs: unixMsOf(raw.clock),
   };
 }
@@ -169,20 +167,6 @@ export function parseFacts(stdout: string, at: { host: string; nowUnixMs: number
 function unixMsOf(clock: string): number | null {
   const [, seconds, nanoseconds] = /^(\d+)\.(\d{1,9})$/.exec(clock) ?? [];
   return seconds === undefined ? null : Number(seconds) * 1000 + Math.floor(Number(nanoseconds) / 1e6);
-}
-
-function linesOf(stdout: string): { values: Record<string, string>; listeners: Listener[] } {
-  const values: Record<string, string> = {};
-  const listeners: Listener[] = [];
-  for (const line of stdout.split('\n')) {
-    const equals = line.indexOf('=');
-    if (equals <= 0) continue;
-    const key = line.slice(0, equals);
-    const value = line.slice(equals + 1).trim();
-    if (key !== 'listener') values[key] = value;
-    else listeners.push(parseListener(value));
-  }
-  return { values, listeners };
 }
 
 /**
@@ -204,13 +188,4 @@ function parseListener(text: string): Listener {
 /** The value of an assignment in os-release, which uses shell syntax. */
 function shellWord(text: string): string {
   return text.replace(/^(["'])(.*)\1$/, '$2').replaceAll(/\\(.)/g, '$1');
-}
-
-function count(text: string): number | null {
-  return /^\d+$/.test(text) ? Number(text) : null;
-}
-
-function kibibytes(text: string): number | null {
-  const found = count(text);
-  return found === null ? null : found * 1024;
 }

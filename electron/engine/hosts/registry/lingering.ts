@@ -1,6 +1,7 @@
 /** Reads whether processes of a login outlive its logout and a reboot, and whether the login can change that. */
 import { isInSession, killsAtLogout, logindQuestion } from '../../../../cluster-node/formats/logind.ts';
 import type { HostFacts } from '../../../contract/model.ts';
+import { linesAfter } from './script-output.ts';
 
 export interface LoginLife {
   /**
@@ -29,11 +30,7 @@ export const lingeringLines = `if [ -d /run/systemd/system ]; then
 fi`;
 
 export function parseLoginLife(stdout: string, { user, privilege }: Pick<HostFacts, 'user' | 'privilege'>): LoginLife {
-  const said = (key: string) =>
-    stdout
-      .split('\n')
-      .flatMap((line) => (line.startsWith(`${key}=`) ? [line.slice(key.length + 1)] : []))
-      .join('\n');
+  const said = (key: string) => linesAfter(stdout, `${key}=`).join('\n');
   const linger = said('linger');
   if (linger === 'on') return { lingering: 'on', isKilledAtLogout: false };
   const kills = killsAtLogout(said('logind'), user);

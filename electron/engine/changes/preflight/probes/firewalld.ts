@@ -1,4 +1,5 @@
 /** Reads firewalld's zones, with their services and rich rules. */
+import { linesAfter } from '../../../hosts/registry/script-output.ts';
 
 /** Each call of firewall-cmd takes some tenths of a second. */
 const SERVICES_AT_MOST = 30;
@@ -42,16 +43,14 @@ export interface Firewalld {
 
 /** null: the zones could not be read. */
 export function parseFirewalld(stdout: string): Firewalld | null {
-  const said = (key: string) =>
-    stdout.split('\n').flatMap((line) => (line.startsWith(`${key}=`) ? [line.slice(key.length + 1)] : []));
-  const [defaultZone] = said('defaultZone');
-  const zones = blocksOf(said('zone'));
+  const [defaultZone] = linesAfter(stdout, 'defaultZone=');
+  const zones = blocksOf(linesAfter(stdout, 'zone='));
   if (defaultZone === undefined || zones.length === 0) return null;
-  const interfaces = said('interface').map((line) => line.split(' '));
+  const interfaces = linesAfter(stdout, 'interface=').map((line) => line.split(' '));
   return {
     defaultZone,
     zones,
-    services: blocksOf(said('service')),
+    services: blocksOf(linesAfter(stdout, 'service=')),
     interfaces: new Map(interfaces.map(([name = '', address = '']) => [address, name])),
   };
 }

@@ -8,6 +8,7 @@ import type { Drive } from '../../../../../cluster-node/contract/hardware.ts';
 import { hostLayout, hostPlace } from '../../../../../cluster-node/contract/host-layout.ts';
 import { parseDrive, smartctlQuestion } from '../../../../../cluster-node/formats/smartctl.ts';
 import { type Disk, diskFunction, parseDisk } from '../../../hosts/registry/disk.ts';
+import { kibibytes, linesAfter, numberIn, parseValues } from '../../../hosts/registry/script-output.ts';
 import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { type Confinement, confinementLines, confinementSchema } from './confinement.ts';
@@ -162,7 +163,7 @@ export interface HostProbe {
 
 /** Throws FailureError `badFacts` if this is not the output of `probeScript`. */
 export function parseProbe(stdout: string, host: string): HostProbe {
-  const parsed = rawSchema.safeParse(valuesOf(stdout));
+  const parsed = parseValues(rawSchema, stdout);
   if (!parsed.success)
     throw new FailureError(
       {
@@ -179,10 +180,10 @@ export function parseProbe(stdout: string, host: string): HostProbe {
     rights: raw.rights,
     memoryAvailableBytes: kibibytes(raw.memoryAvailableKib),
     swapBytes: kibibytes(raw.swapKib),
-    swappiness: number(raw.swappiness),
+    swappiness: numberIn(raw.swappiness),
     hugePages: z.enum(['always', 'madvise', 'never']).nullable().catch(null).parse(raw.hugePages),
-    openFiles: raw.openFiles === 'unlimited' ? Number.POSITIVE_INFINITY : number(raw.openFiles),
-    load1: number(raw.load1),
+    openFiles: raw.openFiles === 'unlimited' ? Number.POSITIVE_INFINITY : numberIn(raw.openFiles),
+    load1: numberIn(raw.load1),
     data: {
       at: raw.dataAt,
       fileSystem: parseDisk(stdout, 'data'),
@@ -199,7 +200,7 @@ export function parseProbe(stdout: string, host: string): HostProbe {
       service: z.enum(['firewalld', 'ufw']).nullable().catch(null).parse(raw.firewall),
       ports: raw.firewallPorts === '' ? null : (raw.firewallPorts.replace(/^any of:/, '').match(/\S+/g) ?? []),
       zones: parseFirewalld(stdout),
-      input: judgeInput(rulesOf(stdout)),
+      input: judgeInput(linesAfter(stdout, 'rule=')),
     },
     virtual: ['', 'none'].includes(raw.virtual) ? null : raw.virtual,
     confinement: confinementSchema.parse(raw),
@@ -209,21 +210,8 @@ export function parseProbe(stdout: string, host: string): HostProbe {
   };
 }
 
-function valuesOf(stdout: string): Record<string, string> {
-  const values: Record<string, string> = {};
-  for (const line of stdout.split('\n')) {
-    const equals = line.indexOf('=');
-    if (equals > 0) values[line.slice(0, equals)] = line.slice(equals + 1).trim();
-  }
-  return values;
-}
-
-function rulesOf(stdout: string): string[] {
-  return stdout.split('\n').flatMap((line) => (line.startsWith('rule=') ? [line.slice('rule='.length)] : []));
-}
-
 function memoryErrorsOf(raw: { memoryCorrected: string; memoryUncorrected: string }): HostProbe['memoryErrors'] {
-  const [corrected, uncorrected] = [number(raw.memoryCorrected), number(raw.memoryUncorrected)];
+  const [corrected, uncorrected] = [numberIn(raw.memoryCorrected), numberIn(raw.memoryUncorrected)];
   return corrected === null || uncorrected === null ? null : { corrected, uncorrected };
 }
 
@@ -235,13 +223,4 @@ function drivesIn(answers: string): Drive[] {
 
 function deviceIn(json: string): string {
   return /"name":"(\/dev\/[^"]+)"/.exec(json)?.[1] ?? 'disk';
-}
-
-function number(found: string): number | null {
-  return /^\d+(\.\d+)?$/.test(found) ? Number(found) : null;
-}
-
-function kibibytes(found: string): number | null {
-  const size = number(found);
-  return size === null ? null : size * 1024;
 }
