@@ -38,7 +38,7 @@ import { OwnFaults } from '../run/own-faults.ts';
 import { runDrill } from '../run/run-drill.ts';
 import { type DrillPort, type Running, waitUntil } from '../run/running.ts';
 import { previewOf } from './preview.ts';
-import { defaultModel, modelOf, predict, predictAll, type SimulatorRequest } from './simulator.ts';
+import { defaultModel, modelOf, predict, type SimulatorRequest } from './simulator.ts';
 
 /** A closing engine keeps its connections a little longer than this. */
 const PARTING_MS = 1500;
@@ -102,16 +102,13 @@ export class Drills {
     parseDrill(text, source);
     const model = 'nodes' in on ? defaultModel(on.nodes) : modelOf(nodes.status(on.clusterId), store.listHosts());
     const latencies = 'nodes' in on ? undefined : (given ?? this.#measure(on.clusterId));
-    return predict(this.#options.resources, { text, seed, model, latencies }, this.#orClosed(signal));
+    return this.predictAll([{ text, seed, model, latencies }], signal).then(([only]) => only as Prediction);
   }
 
   /** Throws FailureError `notSimulated`. */
   predictAll(requests: SimulatorRequest[], signal?: AbortSignal): Promise<Prediction[]> {
-    return predictAll(this.#options.resources, requests, this.#orClosed(signal));
-  }
-
-  #orClosed(signal?: AbortSignal): AbortSignal {
-    return AbortSignal.any([this.#closed.signal, ...(signal ? [signal] : [])]);
+    const stopped = AbortSignal.any([this.#closed.signal, ...(signal ? [signal] : [])]);
+    return predict(this.#options.resources, requests, stopped);
   }
 
   /** Also throws FailureError `refused`, `notAgreed`, `notConfirmed`, `commandsNotAllowed`, `noAuthorityKey`. */
@@ -263,8 +260,8 @@ export class Drills {
   async #predictAfterwards(run: OperationRun, request: SimulatorRequest): Promise<Prediction | string> {
     try {
       const { prediction } = await run.step(whole('Simulate it for comparison'), async () => {
-        const prediction = await predict(this.#options.resources, request, run.signal);
-        return { state: 'succeeded', detail: null, prediction };
+        const [prediction] = await predict(this.#options.resources, [request], run.signal);
+        return { state: 'succeeded', detail: null, prediction: prediction as Prediction };
       });
       return prediction;
     } catch (error) {

@@ -1,6 +1,6 @@
 /**
  * Runs a drill in the simulator. That is a program of its own, because it contains the node's protocol, which the engine
- * does not link. It reads a request from standard input and prints a prediction, both as JSON.
+ * does not link. It reads requests from standard input and prints their predictions, both as JSON.
  */
 
 import { execFile } from 'node:child_process';
@@ -82,30 +82,13 @@ function median(values: readonly (number | null)[]): number | undefined {
   return known[known.length >> 1];
 }
 
-/** Throws FailureError `notSimulated`. */
-export function predict(
-  resources: EngineResources,
-  request: SimulatorRequest,
-  signal: AbortSignal,
-): Promise<Prediction> {
-  return runSimulator(resources, { request, answer: predictionSchema }, signal);
-}
-
-/** As `predict`, in one process: starting it takes longer than most runs. */
-export function predictAll(
-  resources: EngineResources,
-  request: SimulatorRequest[],
+/** Predicts all in one process: starting it takes longer than most runs. Throws FailureError `notSimulated`. */
+export async function predict(
+  { nodeExecutable, simulatorPath }: EngineResources,
+  requests: readonly SimulatorRequest[],
   signal: AbortSignal,
 ): Promise<Prediction[]> {
-  return runSimulator(resources, { request, answer: z.array(predictionSchema) }, signal);
-}
-
-async function runSimulator<T>(
-  { nodeExecutable, simulatorPath }: EngineResources,
-  { request, answer }: { request: SimulatorRequest | SimulatorRequest[]; answer: z.ZodType<T> },
-  signal: AbortSignal,
-): Promise<T> {
-  if ([request].flat().some(({ model }) => model.voters.length > MAX_SIMULATED_NODES))
+  if (requests.some(({ model }) => model.voters.length > MAX_SIMULATED_NODES))
     throw new FailureError({
       kind: 'notSimulated',
       message: `The simulator supports at most ${MAX_SIMULATED_NODES} voters.`,
@@ -118,9 +101,12 @@ async function runSimulator<T>(
     maxBuffer: MAX_OUTPUT_BYTES,
   });
   // If the program ends before it reads, its exit says why.
-  ran.child.stdin?.on('error', () => undefined).end(JSON.stringify(request));
+  ran.child.stdin?.on('error', () => undefined).end(JSON.stringify(requests));
   try {
-    return answer.parse(JSON.parse((await ran).stdout));
+    return z
+      .array(predictionSchema)
+      .length(requests.length)
+      .parse(JSON.parse((await ran).stdout));
   } catch (cause) {
     if (isAbort(cause)) throw cause;
     const { killed, exitCode } = ran.child;

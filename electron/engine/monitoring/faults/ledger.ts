@@ -123,9 +123,12 @@ export class FaultLedger {
     this.#warn(view, 'Its host was removed, so it is no longer followed.');
   }
 
-  #warn({ clusterId, kind, title }: FaultView, why: string): void {
-    const about = { clusterId, hostId: null, nodeId: null, subject: faultTitle(kind) };
-    this.#options.store.appendEvent({ ...about, level: 'warn', text: `may still be in effect: ${title}. ${why}` });
+  #warn(view: FaultView, why: string): void {
+    this.#appendEvent(view, 'warn', `may still be in effect: ${view.title}. ${why}`);
+  }
+
+  #appendEvent({ clusterId, kind }: FaultView, level: 'warn' | 'fault', text: string): void {
+    this.#options.store.appendEvent({ clusterId, hostId: null, nodeId: null, subject: faultTitle(kind), level, text });
   }
 
   beginHealing(faultId: string): void {
@@ -309,17 +312,13 @@ export class FaultLedger {
   #tell(faultId: string, what: string): void {
     const view = this.#faults.get(faultId)?.view;
     if (!view) return;
-    const about = { clusterId: view.clusterId, hostId: null, nodeId: null };
     const at = new Date(view.healsAtUnixMs).toISOString().slice(11, 19);
-    const text = `${what}: ${view.title}. It ends by itself by ${at} UTC.`;
-    this.#options.store.appendEvent({ ...about, level: 'fault', subject: faultTitle(view.kind), text });
+    this.#appendEvent(view, 'fault', `${what}: ${view.title}. It ends by itself by ${at} UTC.`);
   }
 
   #tellEnd(view: FaultView): void {
     const how = { healed: 'is healed', expired: 'ended at its deadline', notInjected: 'was not injected' };
-    const text = `${how[view.state as keyof typeof how]}: ${view.title}.`;
-    const about = { clusterId: view.clusterId, hostId: null, nodeId: null };
-    this.#options.store.appendEvent({ ...about, level: 'fault', subject: faultTitle(view.kind), text });
+    this.#appendEvent(view, 'fault', `${how[view.state as keyof typeof how]}: ${view.title}.`);
   }
 }
 

@@ -22,7 +22,7 @@ import type { LiveContext } from '../live/context.ts';
 import { FRESH_MS } from '../status/observed-cluster.ts';
 import { queryHistory } from '../telemetry/query.ts';
 import { forecastFull } from './pure/forecast.ts';
-import { type HostFindings, judgeHost } from './pure/host-verdict.ts';
+import { type HostFindings, hottest, judgeHost } from './pure/host-verdict.ts';
 import { judgeSync, notHeard } from './pure/sync-verdict.ts';
 
 /** Readings are dropped after this time. That allows for three missed ones. */
@@ -67,22 +67,15 @@ export class HostHealths {
   figures(
     hostId: string,
   ): Readonly<Record<'hottestCelsius' | 'correctedMemoryErrors' | 'uncorrectedMemoryErrors', number | null>> {
-    const hardware = this.#freshHardware(hostId)?.value;
-    const temperatures = hardware?.temperatures.found.map(({ celsius }) => celsius) ?? [];
+    const hardware = this.#freshHardware(hostId)?.value ?? null;
     const controllers = hardware?.memory.found ?? [];
     const sum = (of: (controller: (typeof controllers)[number]) => number) =>
       controllers.length === 0 ? null : controllers.reduce((total, controller) => total + of(controller), 0);
     return {
-      hottestCelsius: temperatures.length === 0 ? null : Math.max(...temperatures),
+      hottestCelsius: hottest(hardware),
       correctedMemoryErrors: sum(({ corrected }) => corrected),
       uncorrectedMemoryErrors: sum(({ uncorrected }) => uncorrected),
     };
-  }
-
-  forget(hostId: string): void {
-    this.#hardware.delete(hostId);
-    this.#drives.delete(hostId);
-    this.#devices.delete(hostId);
   }
 
   /** All hosts, without forecasts, which take long to compute. */

@@ -1,6 +1,7 @@
 /** Collects the figures of one second for history. Old observations are left out, which makes a gap. */
 import { clientStates } from '../../../../cluster-node/contract/client-service.ts';
 import type { DiskSample, HostSample, NodeSample } from '../../../../cluster-node/contract/sample.ts';
+import { share } from '../../../../cluster-node/judgement/host-troubles.ts';
 import { diskSubject, subjectKindOf } from '../../../contract/metrics.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { clientsFigure } from '../status/clients-view.ts';
@@ -59,7 +60,7 @@ function putHost(
   frame.put(hostId, {
     ...hostFigures(sample),
     ...besides,
-    diskUsedRatio: data ? usedRatio(data.totalBytes, data.freeBytes) : null,
+    diskUsedRatio: data ? share(data.totalBytes, data.freeBytes) : null,
   });
   for (const disk of sample.disks.slice(0, MOST_DISKS))
     frame.put(diskSubject(hostId, disk.mountPoint), diskFigures(disk));
@@ -70,7 +71,7 @@ function hostFigures(sample: HostSample) {
   return {
     cpuRatio: sample.cpuRatio,
     load1: sample.load1,
-    memoryUsedRatio: usedRatio(sample.memoryTotalBytes, sample.memoryAvailableBytes),
+    memoryUsedRatio: share(sample.memoryTotalBytes, sample.memoryAvailableBytes),
     networkReceiveBytesPerSecond: sample.networkReceiveBytesPerSecond,
     networkSendBytesPerSecond: sample.networkSendBytesPerSecond,
     cpuPressureRatio: ratioOf(cpu?.someAvg10),
@@ -83,8 +84,8 @@ function hostFigures(sample: HostSample) {
 
 function diskFigures(disk: DiskSample) {
   return {
-    usedRatio: usedRatio(disk.totalBytes, disk.freeBytes),
-    inodesUsedRatio: usedRatio(disk.inodesTotal, disk.inodesFree),
+    usedRatio: share(disk.totalBytes, disk.freeBytes),
+    inodesUsedRatio: share(disk.inodesTotal, disk.inodesFree),
     flushLatencyMs: disk.flushLatencyMs,
     queueDepth: disk.queueDepth,
     readLatencyMs: disk.readLatencyMs,
@@ -98,11 +99,6 @@ function diskFigures(disk: DiskSample) {
 /** The kernel reports percent. */
 function ratioOf(percent: number | null | undefined): number | null {
   return percent === null || percent === undefined ? null : percent / 100;
-}
-
-/** From 0 to 1. null: unknown. */
-function usedRatio(total: number | null, free: number | null): number | null {
-  return total === null || free === null || total <= 0 ? null : Math.min(1, Math.max(0, 1 - free / total));
 }
 
 function putCluster(frame: Frame, observed: ObservedCluster, atUnixMs: number): void {

@@ -185,11 +185,6 @@ export class Observations {
     });
   }
 
-  forgetHost(hostId: string): void {
-    this.#hosts.delete(hostId);
-    this.#listed.delete(hostId);
-  }
-
   forgetNode(nodeId: string): void {
     this.#nodes.delete(nodeId);
     this.#counters.delete(nodeId);

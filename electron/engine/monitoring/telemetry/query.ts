@@ -4,6 +4,7 @@ import { downsample, type RawColumns } from '../../../contract/downsample.ts';
 import type { HistoryBatch, HistoryQuestion } from '../../../contract/history.ts';
 import type { Period } from '../../../contract/period.ts';
 import type { History } from './history.ts';
+import type { SeriesSelection } from './store/messages.ts';
 import { OLDEST_SECONDS, SECONDS, type Tier, tierFor } from './store/tiers.ts';
 
 /**
@@ -23,10 +24,12 @@ export async function queryHistory(
       const columns = await history.store.steps({ ...selection, tier, mean, maxPoints });
       return { ...columns, resolutionMs: tier.stepSeconds * 1000, source: 'own', notice: null };
     } catch (error) {
-      return inMemory(history, question, { ...selection, notice: reasonOf(error) });
+      const from = Math.max(selection.from, selection.to - history.rings.capacity + 1);
+      return batchOfSeconds(ringColumns(history, { ...selection, from }), question, reasonOf(error));
     }
   }
-  return ofSeconds(history, question, selection);
+  const { columns, notice } = await everySecond(history, selection);
+  return batchOfSeconds(columns, question, notice);
 }
 
 /**
@@ -45,24 +48,21 @@ export function keptPeriod(
   return { from, to, tier: tierFor(now - from) };
 }
 
-interface Selection {
-  readonly keys: readonly string[];
-  /** Unix seconds. Both ends are inclusive. */
-  readonly from: number;
-  readonly to: number;
+function batchOfSeconds(
+  columns: RawColumns,
+  { maxPoints, mean }: HistoryQuestion,
+  notice: string | null,
+): HistoryBatch {
+  return { ...downsample(columns, maxPoints, mean), resolutionMs: SECONDS.stepSeconds * 1000, source: 'own', notice };
 }
 
-/** Reads everything since the engine started from memory, and the time before that from the file. */
-async function ofSeconds(history: History, question: HistoryQuestion, selection: Selection): Promise<HistoryBatch> {
-  const { columns, notice } = await everySecond(history, selection);
-  const points = downsample(columns, question.maxPoints, question.mean);
-  return { ...points, resolutionMs: SECONDS.stepSeconds * 1000, source: 'own', notice };
-}
-
-/** `notice`: why the time before the engine's start is missing. null: it is complete. */
+/**
+ * Reads everything since the engine started from memory, and the time before that from the file. `notice`: why that
+ * time is missing. null: it is complete.
+ */
 export async function everySecond(
   history: History,
-  selection: Selection,
+  selection: SeriesSelection,
 ): Promise<{ readonly columns: RawColumns; readonly notice: string | null }> {
   const columns = ringColumns(history, selection);
   const covered = (history.rings.firstUnixMs ?? Number.POSITIVE_INFINITY) / 1000;
@@ -76,17 +76,7 @@ export async function everySecond(
   }
 }
 
-function inMemory(
-  history: History,
-  question: HistoryQuestion,
-  selection: Selection & { readonly notice: string },
-): HistoryBatch {
-  const held = Math.max(selection.from, selection.to - history.rings.capacity + 1);
-  const points = downsample(ringColumns(history, { ...selection, from: held }), question.maxPoints, question.mean);
-  return { ...points, resolutionMs: 1000, source: 'own', notice: selection.notice };
-}
-
-function ringColumns({ rings }: History, { keys, from, to }: Selection): RawColumns {
+function ringColumns({ rings }: History, { keys, from, to }: SeriesSelection): RawColumns {
   const length = to - from + 1;
   return {
     atUnixMs: Float64Array.from({ length }, (_, at) => (from + at) * 1000),

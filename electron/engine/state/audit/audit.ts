@@ -89,16 +89,14 @@ export class Audit {
     const log = new CommandLog({ clock: this.#clock, onChange: () => put('unknown', null) });
     const put = (result: AuditEntry['result'], outcome: string | null, failure: Failure | null = null) =>
       this.#put(about.operationId, {
+        ...emptyEntry(about.operationId, about),
         ...about,
         why: about.why ?? this.#whys.get(about.operationId) ?? null,
-        host: null,
-        who: loginHere(),
         startedAtUnixMs,
         endedAtUnixMs: result === 'unknown' ? null : this.#clock(),
         result,
         outcome,
         ...adviceOf(failure),
-        steps: [],
         // A change within this one has a log of its own.
         commands: log.commands.length > 0 ? log.commands : (this.#get(about.operationId)?.commands ?? []),
       });

@@ -210,7 +210,7 @@ function unknownLayers(devices: readonly Devices[]) {
   }));
 }
 
-function hottest(hardware: Hardware | null): number | null {
+export function hottest(hardware: Hardware | null): number | null {
   const all = (hardware?.temperatures.found ?? []).map(({ celsius }) => celsius);
   return all.length === 0 ? null : Math.max(...all);
 }

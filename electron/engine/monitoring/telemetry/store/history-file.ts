@@ -9,17 +9,13 @@ import { layoutOf } from '../rings/row-layout.ts';
 import { fillGaps, type PastSecond } from './fill-gaps.ts';
 import { HistoryReader } from './history-reader.ts';
 import { openHistory, setAside } from './history-schema.ts';
+import { type Subject, type ThreadOptions } from './messages.ts';
 import { rowsIn } from './packed-second.ts';
 import { Rollup } from './rollup.ts';
 import { COARSEST_SECONDS, ROLLED_UP, SECONDS, type Tier } from './tiers.ts';
 
 /** Deletes old rows of only a few subjects at a time, so that each second is quick. */
 const PRUNED_AT_ONCE = 8;
-
-interface Subject {
-  readonly id: number;
-  readonly key: string;
-}
 
 interface OpenInterval {
   readonly tier: Tier;
@@ -28,16 +24,9 @@ interface OpenInterval {
   readonly rollups: Map<number, Rollup>;
 }
 
-export interface HistoryFileOptions {
-  readonly path: string;
-  /** Milliseconds since 1970. */
-  readonly nowUnixMs: number;
-}
-
 export class HistoryFile {
   readonly #path: string;
   #database: DatabaseSync;
-  #reader: HistoryReader;
   /** A message for the operator about the file. null: none. */
   notice: string | null;
   readonly #kinds = new Map<number, SubjectKind>();
@@ -48,11 +37,10 @@ export class HistoryFile {
   #pruneFrom = 0;
 
   /** Throws if not even a new file can be created. */
-  constructor({ path, nowUnixMs }: HistoryFileOptions) {
+  constructor({ path, nowUnixMs }: ThreadOptions) {
     this.#path = path;
     const { database, setAside: why } = openHistory(path, nowUnixMs);
     this.#database = database;
-    this.#reader = new HistoryReader(database);
     this.notice = why;
     this.#resume();
   }
@@ -64,7 +52,7 @@ export class HistoryFile {
   }
 
   get reader(): HistoryReader {
-    return this.#reader;
+    return new HistoryReader(this.#database);
   }
 
   /** The unfinished interval of a subject, for queries that include the present. */
@@ -113,9 +101,7 @@ export class HistoryFile {
       // The file is being replaced anyway.
     }
     const aside = setAside(this.#path, nowUnixMs);
-    const { database } = openHistory(this.#path, nowUnixMs);
-    this.#database = database;
-    this.#reader = new HistoryReader(database);
+    this.#database = openHistory(this.#path, nowUnixMs).database;
     this.notice = `The history file was damaged (${why instanceof Error ? why.message : String(why)}); it is kept as ${aside}.`;
     this.#news = [...this.#keys].map(([id, key]) => ({ id, key }));
     for (const interval of this.#intervals) {

@@ -96,14 +96,6 @@ export class HistoryReader {
     return figure('page_count') * figure('page_size');
   }
 
-  /** All subjects that have data. */
-  subjects(): string[] {
-    return this.#database
-      .prepare('SELECT key FROM subjects ORDER BY key')
-      .all()
-      .map((row) => String(row['key']));
-  }
-
   /** Omits series without data. */
   #locate(keys: readonly string[]): Located[] {
     const find = this.#database.prepare('SELECT subject_id FROM subjects WHERE key = ?');

@@ -5,7 +5,16 @@
 import { Worker } from 'node:worker_threads';
 import type { Frame } from '../rings/frame.ts';
 import type { Columns } from '../rings/rings.ts';
-import type { FileFacts, FromThread, Question, ThreadOptions, ToThread } from './messages.ts';
+import {
+  type FileFacts,
+  type FromThread,
+  type Question,
+  type SeriesSelection,
+  type StepsQuestion,
+  type Subject,
+  type ThreadOptions,
+  type ToThread,
+} from './messages.ts';
 import { packFrame } from './packed-second.ts';
 import type { Tier } from './tiers.ts';
 
@@ -49,7 +58,7 @@ export class HistoryStore {
   readonly #onNotice: (notice: string) => void;
   readonly #ids = new Map<string, number>();
   #lastId = 0;
-  #news: { id: number; key: string }[] = [];
+  #news: Subject[] = [];
   #early: Frame[] = [];
   readonly #asked = new Map<number, Asked>();
   #lastAsked = 0;
@@ -95,24 +104,13 @@ export class HistoryStore {
     this.#send({ kind: 'second', atUnixMs: frame.atUnixMs, rows, news }, [rows.buffer as ArrayBuffer]);
   }
 
-  /**
-   * One value per second. NaN: unknown. `from` and `to` are Unix seconds, both inclusive. Rejects with
-   * HistoryUnavailableError.
-   */
-  seconds(question: { keys: readonly string[]; from: number; to: number }): Promise<Map<string, Float64Array>> {
+  /** One value per second. NaN: unknown. Rejects with HistoryUnavailableError. */
+  seconds(question: SeriesSelection): Promise<Map<string, Float64Array>> {
     return this.#ask({ about: 'seconds', ...question }) as Promise<Map<string, Float64Array>>;
   }
 
   /** At most `maxPoints` rows with longer intervals. Rejects with HistoryUnavailableError. */
-  steps(question: {
-    readonly keys: readonly string[];
-    readonly from: number;
-    readonly to: number;
-    readonly tier: Tier;
-    /** Return the mean instead of the lowest and highest value. */
-    readonly mean: boolean;
-    readonly maxPoints: number;
-  }): Promise<Columns> {
+  steps(question: StepsQuestion): Promise<Columns> {
     return this.#ask({ about: 'steps', ...question }) as Promise<Columns>;
   }
 

@@ -10,32 +10,35 @@ export interface ThreadOptions {
   readonly nowUnixMs: number;
 }
 
+/** `id`: the subject's number in the file. */
+export interface Subject {
+  readonly id: number;
+  readonly key: string;
+}
+
 export type ToThread =
-  | {
-      readonly kind: 'second';
-      readonly atUnixMs: number;
-      readonly rows: Uint8Array;
-      readonly news: readonly { id: number; key: string }[];
-    }
+  | { readonly kind: 'second'; readonly atUnixMs: number; readonly rows: Uint8Array; readonly news: readonly Subject[] }
   | { readonly kind: 'ask'; readonly id: number; readonly question: Question }
   | { readonly kind: 'close' };
 
+export interface SeriesSelection {
+  readonly keys: readonly string[];
+  /** Unix seconds. Both ends are inclusive. */
+  readonly from: number;
+  readonly to: number;
+}
+
+export interface StepsQuestion extends SeriesSelection {
+  readonly tier: Tier;
+  /** Return the mean instead of the lowest and highest value. */
+  readonly mean: boolean;
+  readonly maxPoints: number;
+}
+
 export type Question =
-  | { readonly about: 'seconds'; readonly keys: readonly string[]; readonly from: number; readonly to: number }
-  | {
-      readonly about: 'steps';
-      readonly keys: readonly string[];
-      readonly from: number;
-      readonly to: number;
-      readonly tier: Tier;
-      readonly mean: boolean;
-      readonly maxPoints: number;
-    }
-  | {
-      readonly about: 'gaps';
-      readonly seconds: readonly PastSecond[];
-      readonly news: readonly { id: number; key: string }[];
-    }
+  | ({ readonly about: 'seconds' } & SeriesSelection)
+  | ({ readonly about: 'steps' } & StepsQuestion)
+  | { readonly about: 'gaps'; readonly seconds: readonly PastSecond[]; readonly news: readonly Subject[] }
   | { readonly about: 'file' };
 
 export interface FileFacts {

@@ -85,7 +85,7 @@ function find(opened: HistoryFile, question: Question): unknown {
       return {
         bytes: reader.bytes(),
         oldestUnixMs: reader.oldestUnixMs(),
-        subjects: reader.subjects(),
+        subjects: [...opened.subjects.keys()].sort(),
       } satisfies FileFacts;
   }
 }
