@@ -130,9 +130,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     clock,
   });
   const historyPath = folder.file('history.db');
-  const history = new History(
-    openHistory({ program: resources.historyThreadPath, path: historyPath, store, clock, log }),
-  );
+  const history = new History(openHistory({ store, clock, log }, resources.historyThreadPath, historyPath));
   const control = composeControl({
     folder,
     store,

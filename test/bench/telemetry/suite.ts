@@ -188,7 +188,6 @@ async function manyHours(bench: Bench, { hours }: Options) {
         sample: sampleAt(host, { second, unixMs }),
         atUnixMs: unixMs,
         clockOffsetMs: 0,
-        clockDoubtMs: 0,
       });
     everySecond(bench, unixMs);
     // As fast as the disk allows: nothing is to be dropped here.

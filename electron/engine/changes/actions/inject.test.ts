@@ -174,7 +174,6 @@ describe('faults', () => {
       hostId: 'h-x',
       atUnixMs: now,
       clockOffsetMs: 0,
-      clockDoubtMs: null,
       sample: emptySample(now),
     });
     expect((await healing).outcome).toMatch(/^Healed on 3 nodes/);
@@ -312,7 +311,6 @@ async function sampledUntil<T>(operation: Promise<T>, port: FaultPort, clock: ()
       hostId: 'h-x',
       atUnixMs: clock(),
       clockOffsetMs: 0,
-      clockDoubtMs: null,
       sample: emptySample(clock()),
     });
   }

@@ -83,7 +83,7 @@ describe('node operations', () => {
   const becomes = (next: Example) => {
     example = next;
     now += 1000;
-    observations.take({ hostId: 'h-x', atUnixMs: now, clockOffsetMs: 0, clockDoubtMs: null, sample: nothingNew() });
+    observations.take({ hostId: 'h-x', atUnixMs: now, clockOffsetMs: 0, sample: nothingNew() });
   };
   const fails = (kind: AgentErrorKind, outcomeUnknown: boolean) => {
     const facts = { kind, host: 'host-2', command: 'c', message: `it is ${kind}`, nextStep: 'n', outcomeUnknown };
@@ -219,9 +219,9 @@ describe('node operations', () => {
     const before = observedExample({ voters: 1 }).observations.get(nodeIdOf(1));
     const late = { service: { ...runs(), state: 'failed' as const }, node: before?.sample ?? null, hostFaults: [] };
     const sample = { ...nothingNew(), nodes: [late] };
-    observations.take({ hostId: 'h-x', atUnixMs: NOW - 1, clockOffsetMs: 0, clockDoubtMs: null, sample });
+    observations.take({ hostId: 'h-x', atUnixMs: NOW - 1, clockOffsetMs: 0, sample });
     expect(seen()).toMatchObject({ service: { state }, sample: null });
-    observations.take({ hostId: 'h-x', atUnixMs: NOW + 1, clockOffsetMs: 0, clockDoubtMs: null, sample });
+    observations.take({ hostId: 'h-x', atUnixMs: NOW + 1, clockOffsetMs: 0, sample });
     expect(seen()).toMatchObject({ service: { state: 'failed' }, sample: { nodeId: nodeIdOf(1) } });
     becomes({ voters: 1, change: { 1: kind === 'nodeStop' ? stopped : { sample: { pid: 900 } } } });
     expect(await done).toMatchObject({ state: 'succeeded' });

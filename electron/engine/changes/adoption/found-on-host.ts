@@ -30,7 +30,6 @@ export interface FoundNode {
 
 export interface FoundOnHost {
   readonly host: StoredHost;
-  readonly place: PlaceName;
   /** Keyed by cluster id. */
   readonly records: ReadonlyMap<string, string>;
   readonly nodes: readonly FoundNode[];
@@ -60,7 +59,7 @@ export async function findOnHost(
   const found: FoundOnHost[] = [];
   const look = async (place: HostPlace) => {
     const login = loginFor({ place: place.name }, host);
-    const one = { host, place: place.name, ...(await port.read(findClusters, { place, withKeys }, { login, signal })) };
+    const one = { host, ...(await port.read(findClusters, { place, withKeys }, { login, signal })) };
     if (one.records.size > 0 || one.nodes.length > 0) found.push(one);
   };
   await look(hostPlace('home', facts.home));

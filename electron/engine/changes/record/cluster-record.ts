@@ -123,8 +123,7 @@ export function signRecord(record: ClusterRecord, authority: KeyPair): string {
 /** A record with a valid signature of a trusted authority. */
 export interface SignedRecord {
   readonly record: ClusterRecord;
-  readonly text: string;
-  /** SHA-256 of the text. */
+  /** SHA-256 of the record's text. */
   readonly digest: string;
   readonly authority: string;
 }
@@ -149,7 +148,7 @@ export function verifyRecord(text: string, authorities: readonly string[]): Sign
   if (!isTrue) throw new RangeError('its signature does not match its content');
   const record = clusterRecordSchema.safeParse(signed);
   if (!record.success) throw new RangeError('it was written by a version of Synod that this one does not know');
-  return { record: record.data, text, digest: digestOf(text), authority };
+  return { record: record.data, digest: digestOf(text), authority };
 }
 
 /** The number in a record, without verifying it. null: none. */

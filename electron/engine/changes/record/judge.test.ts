@@ -100,7 +100,6 @@ describe('what hosts show to a console', () => {
     const text = signRecord(record(3), authority);
     expect(verifyRecord(text, [other.certificate, authority.certificate])).toEqual({
       record: record(3),
-      text,
       digest: digestOf(text),
       authority: fingerprintOf(authority.certificate),
     });

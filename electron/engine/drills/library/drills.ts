@@ -48,6 +48,10 @@ const FAILURE_KINDS = { fail: 'drillFailed', aborted: 'drillAborted', notInjecte
 
 type DrillsOptions = ProvisioningParts & Pick<DrillPort, 'faults'>;
 
+function noStepOfDrills(): never {
+  throw new Error('no step of a drill abandons a change or disarms an alarm');
+}
+
 export class Drills {
   readonly #options: DrillsOptions;
   readonly #port: DrillPort;
@@ -60,15 +64,9 @@ export class Drills {
       ...options,
       changeMembers: (request) => beginMembersChange(options, request),
       probedNodes: (clusterId) => this.#probedNodes(clusterId),
-      abandon: () => {
-        throw new Error('no step of a drill abandons a change');
-      },
-      disarm: () => {
-        throw new Error('a drill disarms no alarm');
-      },
-      abandonOrder: () => {
-        throw new Error('no step of a drill abandons a change');
-      },
+      abandon: noStepOfDrills,
+      disarm: noStepOfDrills,
+      abandonOrder: noStepOfDrills,
     };
   }
 

@@ -35,8 +35,6 @@ export interface ReceivedSample {
   /** When the sample was taken, on the engine's clock. */
   readonly atUnixMs: number;
   readonly clockOffsetMs: number;
-  /** Uncertainty of the clock offset, plus or minus. null: not known yet. */
-  readonly clockDoubtMs: number | null;
 }
 
 export interface ReceivedNodeEvents {
@@ -82,9 +80,9 @@ const CLOCK_TIMEOUT_MS = 5000;
 
 export class AgentSession {
   readonly target: AgentTarget;
+  readonly offset = new ClockOffset();
   readonly #options: SessionOptions;
   readonly #closing = new AbortController();
-  readonly #offset = new ClockOffset();
   readonly #done: Promise<void>;
   #retry = new AbortController();
   #link: AgentLink | null = null;
@@ -100,16 +98,6 @@ export class AgentSession {
 
   get state(): AgentState {
     return this.#state;
-  }
-
-  /** Host clock minus engine clock, in milliseconds. null: unknown. */
-  get clockOffsetMs(): number | null {
-    return this.#offset.offsetMs;
-  }
-
-  /** Uncertainty of the clock offset, plus or minus, in milliseconds. null: unknown. */
-  get clockDoubtMs(): number | null {
-    return this.#offset.doubtMs;
   }
 
   async #keepOpen(): Promise<void> {
@@ -158,13 +146,12 @@ export class AgentSession {
 
   #sampled(sample: Sample): void {
     const received = this.#options.clock();
-    this.#offset.observe(sample.capturedAtUnixMs, received);
+    this.offset.observe(sample.capturedAtUnixMs, received);
     this.#options.listener.onSample({
       hostId: this.target.hostId,
       sample,
-      atUnixMs: this.#offset.toEngine(sample.capturedAtUnixMs),
-      clockOffsetMs: this.#offset.offsetMs ?? 0,
-      clockDoubtMs: this.#offset.doubtMs,
+      atUnixMs: this.offset.toEngine(sample.capturedAtUnixMs),
+      clockOffsetMs: this.offset.offsetMs ?? 0,
     });
     for (const push of this.#undated.splice(0)) this.#happened(push);
   }
@@ -177,7 +164,7 @@ export class AgentSession {
     const sentAtUnixMs = this.#options.clock();
     try {
       const { unixMs } = await link.call('clock', {}, CLOCK_TIMEOUT_MS);
-      this.#offset.ask({ sentAtUnixMs, hostUnixMs: unixMs, receivedAtUnixMs: this.#options.clock() });
+      this.offset.ask({ sentAtUnixMs, hostUnixMs: unixMs, receivedAtUnixMs: this.#options.clock() });
     } catch {
       // Agents of earlier releases do not have this call. A lost channel is reported elsewhere.
     }
@@ -185,8 +172,8 @@ export class AgentSession {
 
   /** Events wait for the first sample, because the host's clock offset is unknown before that. */
   #happened(push: NodeEventsPush): void {
-    if (this.#offset.offsetMs === null) return void this.#undated.push(push);
-    const events = push.events.map((event) => ({ ...event, atUnixMs: this.#offset.toEngine(event.atUnixMs) }));
+    if (this.offset.offsetMs === null) return void this.#undated.push(push);
+    const events = push.events.map((event) => ({ ...event, atUnixMs: this.offset.toEngine(event.atUnixMs) }));
     this.#options.listener.onNodeEvents({
       hostId: this.target.hostId,
       nodeId: push.nodeId,

@@ -111,12 +111,12 @@ export class Agents {
 
   /** Host clock minus engine clock, in milliseconds. null: unknown. */
   clockOffsetMs(hostId: string): number | null {
-    return this.#sessions.get(hostId)?.clockOffsetMs ?? null;
+    return this.#sessions.get(hostId)?.offset.offsetMs ?? null;
   }
 
   /** Uncertainty of the clock offset, plus or minus, in milliseconds. null: unknown. */
   clockDoubtMs(hostId: string): number | null {
-    return this.#sessions.get(hostId)?.clockDoubtMs ?? null;
+    return this.#sessions.get(hostId)?.offset.doubtMs ?? null;
   }
 
   /** Throws AgentError. See its `outcomeUnknown`. */

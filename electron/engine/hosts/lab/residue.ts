@@ -39,22 +39,13 @@ export async function settledResidue(root: string, scope: ResidueScope, signal?:
 /** Returns [] if nothing is left. While the lab runs, returns everything that belongs to it. */
 export async function labResidue(root: string, scope: ResidueScope): Promise<Residue[]> {
   const real = resolve(root);
-  const found = await Promise.all([
-    leftProcesses(real),
-    leftListeners(real, scope),
-    leftUnixSockets(real),
-    leftFiles(real),
-  ]);
-  return found.flat();
+  const found = await Promise.all([leftProcesses(real), leftListeners(real, scope), leftUnixSockets(real)]);
+  return found.flat().concat(existsSync(real) ? { kind: 'file', what: real } : []);
 }
 
 async function leftProcesses(root: string): Promise<Residue[]> {
   const processes = await findLabProcesses(root);
   return processes.map(({ identity, command }) => ({ kind: 'process', what: `${identity.pid} ${command}` }));
-}
-
-async function leftFiles(root: string): Promise<Residue[]> {
-  return existsSync(root) ? [{ kind: 'file', what: root }] : [];
 }
 
 async function leftUnixSockets(root: string): Promise<Residue[]> {

@@ -4,6 +4,8 @@
  * stdin and stdout, never as arguments.
  */
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { text } from 'node:stream/consumers';
 import { desktop } from '../../state/computer/system.ts';
 import { memorySecretStore, type SecretStore } from './secrets.ts';
 
@@ -48,24 +50,11 @@ async function clear(key: string): Promise<void> {
   await run(['clear', ...attributes(key)]);
 }
 
-interface Ended {
-  readonly code: number | null;
-  readonly stdout: string;
-  readonly stderr: string;
-}
-
 /** Rejects if the tool is missing or does not end in time. */
-function run(words: readonly string[], { stdin = '', timeoutMs = TIMEOUT_MS } = {}): Promise<Ended> {
-  return new Promise((resolve, reject) => {
-    const child = spawn(TOOL, words, { stdio: 'pipe', timeout: timeoutMs, killSignal: 'SIGKILL' });
-    const output = { stdout: '', stderr: '' };
-    child.stdout.setEncoding('utf8').on('data', (text: string) => (output.stdout += text));
-    child.stderr.setEncoding('utf8').on('data', (text: string) => (output.stderr += text));
-    child.once('error', reject);
-    child.once('close', (code) =>
-      code === null ? reject(new Error(`${TOOL} did not exit`)) : resolve({ code, ...output }),
-    );
-    child.stdin.on('error', () => {});
-    child.stdin.end(stdin);
-  });
+async function run(words: readonly string[], { stdin = '', timeoutMs = TIMEOUT_MS } = {}) {
+  const child = spawn(TOOL, words, { stdio: 'pipe', timeout: timeoutMs, killSignal: 'SIGKILL' });
+  child.stdin.on('error', () => {}).end(stdin);
+  const [stdout, stderr] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
+  if (child.exitCode === null) throw new Error(`${TOOL} did not exit`);
+  return { code: child.exitCode, stdout, stderr };
 }

@@ -24,8 +24,7 @@ interface Open {
   readonly prompt: Prompt;
   /** null: anybody may answer. */
   asker: Caller | null;
-  readonly answer: Promise<PromptAnswer | null>;
-  readonly settle: (answer: PromptAnswer | null) => void;
+  readonly answer: PromiseWithResolvers<PromptAnswer | null>;
 }
 
 const sees = (watcher: Caller | null, asker: Caller | null): boolean =>
@@ -47,19 +46,15 @@ export class Prompts {
         present.asker = null;
         this.#changed();
       }
-      return await present.answer;
+      return await present.answer.promise;
     }
     const prompt = { ...question, promptId: randomUUID() };
-    const { promise, resolve } = Promise.withResolvers<PromptAnswer | null>();
+    const answer = Promise.withResolvers<PromptAnswer | null>();
     const timer = setTimeout(() => this.answer(prompt.promptId, null), PATIENCE_MS);
     timer.unref();
-    this.#open.set(prompt.promptId, { prompt, asker, answer: promise, settle: resolve });
+    this.#open.set(prompt.promptId, { prompt, asker, answer });
     this.#changed();
-    try {
-      return await promise;
-    } finally {
-      clearTimeout(timer);
-    }
+    return await answer.promise.finally(() => clearTimeout(timer));
   }
 
   /** Returns false if the prompt is not open. `answer` null: the person declines. */
@@ -67,7 +62,7 @@ export class Prompts {
     const open = this.#open.get(promptId);
     if (open === undefined) return false;
     this.#open.delete(promptId);
-    open.settle(answer);
+    open.answer.resolve(answer);
     this.#changed();
     return true;
   }

@@ -63,26 +63,25 @@ export class CommandRun {
 
   async on(running: RunningCommand, parts: RunParts): Promise<ExecResult> {
     const { signal, timeoutMs, patienceMs = limitMs.script } = this.#options;
-    let stop = (_error: SshError): void => {};
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    const stop = (error: SshError): void => {
+      reject(error);
+      running.stop();
+    };
     const onAbort = (): void => stop(this.#aborted());
+    this.#patience =
+      timeoutMs === undefined
+        ? new Patience(patienceMs, () => stop(this.#stalled(patienceMs)), { measure: parts.measureCpu })
+        : new Patience(timeoutMs, () => stop(this.#timedOut(timeoutMs)));
+    signal?.addEventListener('abort', onAbort, { once: true });
     try {
-      await new Promise<void>((resolve, reject) => {
-        stop = (error) => {
-          reject(error);
-          running.stop();
-        };
-        this.#patience =
-          timeoutMs === undefined
-            ? new Patience(patienceMs, () => stop(this.#stalled(patienceMs)), { measure: parts.measureCpu })
-            : new Patience(timeoutMs, () => stop(this.#timedOut(timeoutMs)));
-        signal?.addEventListener('abort', onAbort, { once: true });
-        this.#collect(running, stop);
-        this.#feed(running, stop);
-        void running.closed.then(resolve);
-        if (signal?.aborted === true) onAbort();
-      });
+      this.#collect(running, stop);
+      this.#feed(running, stop);
+      void running.closed.then(resolve);
+      if (signal?.aborted === true) onAbort();
+      await promise;
     } finally {
-      this.#patience?.stop();
+      this.#patience.stop();
       signal?.removeEventListener('abort', onAbort);
     }
     return this.#judge(running.exit, parts.lost());

@@ -7,19 +7,11 @@ import type { JournalEntry } from '../../../contract/journal.ts';
  */
 export function mergeEntries(lists: readonly (readonly JournalEntry[])[]): JournalEntry[] {
   const merged: JournalEntry[] = [];
-  const heads = lists.map(() => 0);
+  const rests = lists.map((entries) => entries.toReversed());
+  const nextAt = (rest: readonly JournalEntry[]) => rest.at(-1)?.atUnixMs ?? Number.POSITIVE_INFINITY;
   for (;;) {
-    let next = -1;
-    let nextAt = Number.POSITIVE_INFINITY;
-    for (const [list, entries] of lists.entries()) {
-      const entry = entries[heads[list] as number];
-      if (entry === undefined || entry.atUnixMs >= nextAt) continue;
-      next = list;
-      nextAt = entry.atUnixMs;
-    }
-    const entry = lists[next]?.[heads[next] as number];
+    const entry = rests.reduce((earliest, rest) => (nextAt(rest) < nextAt(earliest) ? rest : earliest), []).pop();
     if (entry === undefined) return merged;
     merged.push(entry);
-    (heads[next] as number) += 1;
   }
 }

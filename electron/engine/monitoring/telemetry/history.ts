@@ -26,11 +26,12 @@ export class History {
   readonly #listeners = new Listeners();
   /** Calls the listener after each recorded second. */
   readonly onSecond = this.#listeners.add;
-  #late = 0;
   readonly #lateFrames: Frame[] = [];
   #lateFilledAtUnixMs = 0;
   /** Counts the changes to past seconds in memory. */
   fills = 0;
+  /** Counts batches with several seconds, which a subscription sends if its reader is slow. */
+  lateBatches = 0;
 
   constructor(store: HistoryStore | null = null) {
     this.store = store;
@@ -69,14 +70,5 @@ export class History {
     }
     await this.store?.fill(piece);
     if (isChanged) this.fills += 1;
-  }
-
-  /** Counts batches with several seconds, which a subscription sends if its reader is slow. */
-  countLate(): void {
-    this.#late += 1;
-  }
-
-  get lateBatches(): number {
-    return this.#late;
   }
 }

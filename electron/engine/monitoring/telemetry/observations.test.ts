@@ -16,7 +16,7 @@ function take(observations: Observations, atUnixMs: number, node: NodeSample): v
     capturedAtUnixMs: atUnixMs,
     nodes: [{ service, node, hostFaults: [] }],
   } as unknown as Sample;
-  observations.take({ hostId: 'h', sample: whole, atUnixMs, clockOffsetMs: 0, clockDoubtMs: 0 });
+  observations.take({ hostId: 'h', sample: whole, atUnixMs, clockOffsetMs: 0 });
 }
 
 it('ends a wait by a glance, and keeps the percentiles of the last sample', async () => {

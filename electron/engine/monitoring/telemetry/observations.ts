@@ -2,7 +2,9 @@
 import { Patience } from '../../../../cluster-node/basics/patience.ts';
 import type { NodeGlance, NodeSample, ServiceState } from '../../../../cluster-node/contract/sample.ts';
 import { cpuReasons } from '../../../../cluster-node/judgement/host-troubles.ts';
+import { orAborted } from '../../../contract/or-aborted.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
+import { Listeners } from '../../state/basics/listeners.ts';
 import { FRESH_MS, type NodeObservation } from '../status/observed-cluster.ts';
 import type { HostObservation } from '../status/views.ts';
 import { clientRatesOf } from './client-rates.ts';
@@ -35,7 +37,7 @@ export class Observations {
   readonly #counters = new Map<string, CounterReading & Pick<NodeSample, 'clients'>>();
   readonly #diskWaits = new Map<string, DiskWait>();
   readonly #slowSyncs = new Map<string, SlowSyncs | null>();
-  readonly #waiting = new Set<() => void>();
+  readonly #waiting = new Listeners();
   readonly #onWait: (clusterId: string, ended: AbortSignal) => void;
 
   /** `onWait` is called when somebody begins to wait for news of a cluster. */
@@ -65,7 +67,7 @@ export class Observations {
         ...(node && { isDiskHanging: this.#isDiskHanging(node, atUnixMs), ...this.#slowSync(node) }),
       });
     }
-    this.#wakeWaiting();
+    this.#waiting.tell();
   }
 
   /** Brings the last observation of a running node up to date. Its percentiles and rates stay until the next sample. */
@@ -77,11 +79,7 @@ export class Observations {
     this.#answeredAtUnixMs.set(nodeId, askedAtUnixMs);
     const sample = { ...(known.sample ?? NO_PERCENTILES), ...glance };
     this.#nodes.set(nodeId, { ...known, sample, answeredPid: pid, observedAtUnixMs: askedAtUnixMs });
-    this.#wakeWaiting();
-  }
-
-  #wakeWaiting(): void {
-    for (const wake of this.#waiting) wake();
+    this.#waiting.tell();
   }
 
   /**
@@ -152,36 +150,23 @@ export class Observations {
    * Calls `probe` now and after each observation until it returns something other than null, and returns that. Returns
    * null after `timeoutMs`. Rejects with the signal's reason if it aborts.
    */
-  waitFor<T>(probe: () => T | null, at: Wait): Promise<T | null> {
+  async waitFor<T>(probe: () => T | null, at: Wait): Promise<T | null> {
     at.signal.throwIfAborted();
     const first = probe();
-    if (first !== null) return Promise.resolve(first);
-    return new Promise((resolve, reject) => {
-      const ended = new AbortController();
-      const stop = () => {
-        ended.abort();
-        patience.stop();
-        this.#waiting.delete(wake);
-        at.signal.removeEventListener('abort', abort);
-      };
-      const abort = () => {
-        stop();
-        reject(at.signal.reason);
-      };
-      const wake = () => {
-        const found = probe();
-        if (found === null) return void (at.hasProgressed?.() && patience.progress());
-        stop();
-        resolve(found);
-      };
-      this.#waiting.add(wake);
-      const onLate = () => {
-        stop();
-        resolve(null);
-      };
-      const patience = new Patience(at.timeoutMs, onLate, at);
-      at.signal.addEventListener('abort', abort);
-      this.#onWait(at.clusterId, ended.signal);
+    if (first !== null) return first;
+    const { promise, resolve } = Promise.withResolvers<T | null>();
+    const patience = new Patience(at.timeoutMs, () => resolve(null), at);
+    const stopListening = this.#waiting.add(() => {
+      const found = probe();
+      if (found !== null) resolve(found);
+      else if (at.hasProgressed?.()) patience.progress();
+    });
+    const ended = new AbortController();
+    this.#onWait(at.clusterId, ended.signal);
+    return await orAborted(promise, at.signal).finally(() => {
+      ended.abort();
+      patience.stop();
+      stopListening();
     });
   }
 

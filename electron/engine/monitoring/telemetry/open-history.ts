@@ -1,21 +1,14 @@
 import type { Logger } from 'pino';
+import type { HostContext } from '../../hosts/registry/context.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { HistoryStore } from './store/history-store.ts';
 
 /** Returns null if history is kept in memory only. */
-export function openHistory({
-  program,
-  path,
-  store,
-  clock,
-  log,
-}: {
-  readonly program: string | null;
-  readonly path: string;
-  readonly store: FleetStore;
-  readonly clock: () => number;
-  readonly log: Logger;
-}): HistoryStore | null {
+export function openHistory(
+  { store, clock, log }: Pick<HostContext, 'store' | 'clock' | 'log'>,
+  program: string | null,
+  path: string,
+): HistoryStore | null {
   if (program === null) return null;
   const about = { clusterId: null, hostId: null, nodeId: null, level: 'warn', subject: 'History' } as const;
   const onNotice = (text: string) => {

@@ -55,7 +55,7 @@ export async function* liveSeries(request: SeriesRequest): AsyncGenerator<Series
     const missed = sentUpTo === null ? seconds : (head - sentUpTo) / 1000;
     sentUpTo = head;
     appended += missed;
-    if (missed > 1) history.countLate();
+    if (missed > 1) history.lateBatches += 1;
     if (appended > APPENDS_BEFORE_RESET || missed < 0 || fills !== history.fills) {
       fills = history.fills;
       appended = 0;

@@ -69,7 +69,6 @@ export interface SshOverrides {
   port?: number | undefined;
   /** Like ssh's -J. */
   proxyJump?: string | undefined;
-  identityFiles?: readonly string[] | undefined;
 }
 
 /** Throws ConfigError. */
@@ -108,7 +107,7 @@ function plainAddress(host: string): string {
 
 function overridden(overrides: SshOverrides): RawSettings {
   const settings: RawSettings = new Map();
-  const { hostName, user, port, proxyJump, identityFiles } = overrides;
+  const { hostName, user, port, proxyJump } = overrides;
   // This is an address, not a pattern. So its percent signs (from an IPv6 zone) must be kept.
   if (hostName !== undefined) settings.set('hostname', [hostName.replaceAll('%', '%%')]);
   if (user !== undefined) settings.set('user', [user]);
@@ -116,7 +115,6 @@ function overridden(overrides: SshOverrides): RawSettings {
   if (proxyJump !== undefined) settings.set('proxyjump', [proxyJump]);
   // "No jump hosts" means a direct connection. So a configured ProxyCommand must not apply either.
   if (proxyJump === 'none') settings.set('proxycommand', ['none']);
-  if (identityFiles !== undefined) settings.set('identityfile', [...identityFiles]);
   return settings;
 }
 

@@ -2,7 +2,7 @@
  * Reads trusted host keys from known_hosts files. Adds keys that the operator has confirmed to Synod's own file. The
  * check of an offered key is `judgeHostKey` in ../basics/known-hosts.ts.
  */
-import { mkdir, open } from 'node:fs/promises';
+import { mkdir, open, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import {
   fingerprintOf,
@@ -51,15 +51,9 @@ export async function addKnownKeys(
 ): Promise<void> {
   const present = (await readIfPresent(path)) ?? '';
   await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-  const file = await open(path, 'a', 0o600);
-  try {
-    const lineBreak = present === '' || present.endsWith('\n') ? '' : '\n';
-    const lines = keys.map(({ keyType, publicKey }) => `${name} ${keyType} ${publicKey}\n`);
-    await file.appendFile(lineBreak + lines.join(''));
-    await file.sync();
-  } finally {
-    await file.close();
-  }
+  const lineBreak = present === '' || present.endsWith('\n') ? '' : '\n';
+  const lines = keys.map(({ keyType, publicKey }) => `${name} ${keyType} ${publicKey}\n`);
+  await writeFile(path, lineBreak + lines.join(''), { flag: 'a', mode: 0o600, flush: true });
 }
 
 function refusal(offered: OfferedHostKey, problem: string): SshError {

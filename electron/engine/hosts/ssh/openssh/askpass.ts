@@ -42,7 +42,8 @@ export class Askpass {
   readonly #server = createServer((socket) => void this.#serve(socket));
   /** The last answers, by subject. If ssh asks again, the answer was wrong. */
   readonly #given = new Map<string, string>();
-  #lockedKey: { readonly path: string; readonly wasWrong: boolean } | null = null;
+  /** The last key whose passphrase was missing or wrong. null: none. */
+  lockedKey: { readonly path: string; readonly wasWrong: boolean } | null = null;
 
   constructor(parts: AskpassParts) {
     this.#parts = parts;
@@ -61,11 +62,6 @@ export class Askpass {
     await chmod(path, 0o700);
     this.#server.listen(socketPath);
     await once(this.#server, 'listening');
-  }
-
-  /** The last key whose passphrase was missing or wrong. null: none. */
-  get lockedKey(): { readonly path: string; readonly wasWrong: boolean } | null {
-    return this.#lockedKey;
   }
 
   close(): void {
@@ -131,7 +127,7 @@ export class Askpass {
   async #passphrase(path: string): Promise<string | null> {
     const before = this.#given.get(path);
     const answer = await this.#secret(this.#login.secrets.passphrase(path), path);
-    this.#lockedKey = answer === null ? { path, wasWrong: before !== undefined } : null;
+    this.lockedKey = answer === null ? { path, wasWrong: before !== undefined } : null;
     return answer;
   }
 

@@ -3,11 +3,6 @@ import { type WireReader, wireOf } from '../basics/wire.ts';
 import { Channel, MAX_PACKET_BYTES, WINDOW_BYTES } from './channel.ts';
 import { Message } from './message.ts';
 
-interface Opening {
-  resolve: (channel: Channel) => void;
-  reject: (error: Error) => void;
-}
-
 /** The host did not open a channel. `reason`: see RFC 4254, 5.1. undefined: the connection had ended. */
 export class ChannelRefused extends Error {
   readonly reason: number | undefined;
@@ -20,7 +15,7 @@ export class ChannelRefused extends Error {
 
 export class Channels {
   readonly #send: (payload: Buffer) => void;
-  readonly #opening = new Map<number, Opening>();
+  readonly #opening = new Map<number, PromiseWithResolvers<Channel>>();
   readonly #open = new Map<number, Channel>();
   #lastId = 0;
   #hasEnded = false;
@@ -33,9 +28,10 @@ export class Channels {
   async open(kind: string, more: readonly (string | number)[] = []): Promise<Channel> {
     if (this.#hasEnded) throw new ChannelRefused('the connection has ended', undefined);
     const id = ++this.#lastId;
-    const opened = new Promise<Channel>((resolve, reject) => this.#opening.set(id, { resolve, reject }));
+    const opened = Promise.withResolvers<Channel>();
+    this.#opening.set(id, opened);
     this.#send(wireOf({ byte: Message.channelOpen }, kind, id, WINDOW_BYTES, MAX_PACKET_BYTES, ...more));
-    return await opened;
+    return await opened.promise;
   }
 
   /** Throws RangeError if the packet is too short. */

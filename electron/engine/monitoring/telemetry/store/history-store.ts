@@ -44,11 +44,6 @@ export interface HistoryStoreOptions extends ThreadOptions {
   readonly onNotice: (notice: string) => void;
 }
 
-interface Asked {
-  readonly resolve: (answer: unknown) => void;
-  readonly reject: (error: Error) => void;
-}
-
 export class HistoryUnavailableError extends Error {
   override readonly name = 'HistoryUnavailableError';
 }
@@ -60,7 +55,7 @@ export class HistoryStore {
   #lastId = 0;
   #news: Subject[] = [];
   #early: Frame[] = [];
-  readonly #asked = new Map<number, Asked>();
+  readonly #asked = new Map<number, PromiseWithResolvers<unknown>>();
   #lastAsked = 0;
   #state: StoreState['state'] = 'opening';
   #notice: string | null = null;
@@ -156,15 +151,16 @@ export class HistoryStore {
     this.#worker.postMessage(message, transfer);
   }
 
-  #ask(question: Question): Promise<unknown> {
+  async #ask(question: Question): Promise<unknown> {
     if (this.#state === 'unusable' || this.#state === 'closed')
-      return Promise.reject(new HistoryUnavailableError(this.#notice ?? 'there is no history file'));
+      throw new HistoryUnavailableError(this.#notice ?? 'there is no history file');
     if (this.#asked.size >= MOST_ASKED)
-      return Promise.reject(new HistoryUnavailableError('too many queries are waiting for the history file'));
-    this.#lastAsked += 1;
-    const id = this.#lastAsked;
+      throw new HistoryUnavailableError('too many queries are waiting for the history file');
+    const id = ++this.#lastAsked;
+    const answer = Promise.withResolvers<unknown>();
     this.#send({ kind: 'ask', id, question });
-    return new Promise((resolve, reject) => this.#asked.set(id, { resolve, reject }));
+    this.#asked.set(id, answer);
+    return await answer.promise;
   }
 
   #hear(message: FromThread): void {
