@@ -2,6 +2,7 @@
 import { stops } from '../contract/alarms.ts';
 import { backupTroubleIn } from '../contract/backups.ts';
 import { DISK_HANGS_AFTER_MS, type IncidentKind, isOutage } from '../contract/conditions.ts';
+import { isMajority } from '../contract/configuration.ts';
 import { listed } from '../contract/wording.ts';
 import { nameIn } from '../judgement/condition.ts';
 import type { Evidence, NodeEvidence } from '../judgement/evidence.ts';
@@ -80,8 +81,10 @@ export function reportedEvidence({ cluster, self, members, reports, hasStoodStil
     const believedLeader = vitals.believedLeader && (reports.get(self)?.believedLeader || vitals.believedLeader);
     const { hears, alarms, serving = null, store, host } = vitals;
     const votes = !stops(alarms, 'votes');
-    const reachesQuorum =
-      2 * voters.filter((slot) => slot === memberSlot || hears.includes(slot)).length > voters.length;
+    const reachesQuorum = isMajority(
+      voters.filter((slot) => slot === memberSlot || hears.includes(slot)).length,
+      voters.length,
+    );
     return {
       memberSlot,
       nodeId,

@@ -1,5 +1,6 @@
 /** Alerters in virtual time, between links and receivers that a test breaks. */
 import type { AlertSettings } from '../contract/alert-settings.ts';
+import { isMajority } from '../contract/configuration.ts';
 import { Alerter } from './alerter.ts';
 import { type Notice, type SendFailure, undelivered } from './courier.ts';
 import type { NamedMember, OwnVitals } from './report.ts';
@@ -97,7 +98,7 @@ export class Site {
     const up = this.#up;
     const hears = (slot: number) =>
       up.filter((other) => other !== slot && !this.cut.has(`${Math.min(slot, other)}-${Math.max(slot, other)}`));
-    const canLead = (slot: number) => up.includes(slot) && hears(slot).length + 1 > this.members.length / 2;
+    const canLead = (slot: number) => up.includes(slot) && isMajority(hears(slot).length + 1, this.members.length);
     if (!canLead(this.leader)) this.leader = up.find(canLead) ?? 0;
     for (const self of up) {
       const heard = hears(self);

@@ -1,10 +1,10 @@
 /** A folder of backups. Writing is slow on purpose and synced as it goes, so that the log's syncs never queue behind it. */
 import { randomBytes } from 'node:crypto';
-import { access, chmod, constants, lstat, mkdir, open, readdir, rename, rm, stat, statfs } from 'node:fs/promises';
+import { access, chmod, constants, lstat, mkdir, open, readdir, rm, stat, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type NamedBackup, NOTE_ENDING, readBackupName } from '../contract/backups.ts';
-import { syncFolder } from '../storage/files.ts';
+import { renameDurably, syncFolder } from '../storage/files.ts';
 import { type Bytes, isInRange, type NameRange, type Store } from './store.ts';
 
 const BYTES_PER_MS = 32 * 1024;
@@ -72,8 +72,7 @@ export class FolderStore implements Store {
     try {
       if (name.includes('/')) await this.#prepare(dirname(path));
       await this.#fill(aside, bytes);
-      await rename(aside, path);
-      await syncFolder(dirname(path));
+      await renameDurably(aside, path);
     } catch (error) {
       await rm(aside, { force: true }).catch(() => undefined);
       // The random name would make each failure look new.

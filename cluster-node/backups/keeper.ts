@@ -4,6 +4,7 @@
  * So a node that is down or fails only delays a backup, and a partition may give one too many.
  */
 import { type BackupNote, type BackupReport, type BackupTrouble, DEFAULT_KEEP } from '../contract/backups.ts';
+import { isMajority } from '../contract/configuration.ts';
 import { formatBytes, formatDuration, roughly } from '../contract/wording.ts';
 import {
   type Holding,
@@ -178,8 +179,8 @@ export class BackupKeeper {
       survey = await this.#survey(policy);
     }
     // A minority may have missed that more is to be kept.
-    const isMajority = 2 * survey.holdings.length > survey.voters;
-    const all = isMajority ? survey.holdings.flatMap(({ backups }) => backups) : [];
+    const hasMajority = isMajority(survey.holdings.length, survey.voters);
+    const all = hasMajority ? survey.holdings.flatMap(({ backups }) => backups) : [];
     const expired = expiredOf(all, policy.keep ?? DEFAULT_KEEP, survey.nowUnixMs);
     for (const backup of this.#backups.filter(({ name }) => expired.has(name))) await this.#remove(backup, 'expired');
     if (this.#neededSinceMs.size > 0) return this.#lookMs;

@@ -2,6 +2,7 @@
 import { rename, writeFile } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
 import type { DriveReading } from '../contract/host-report.ts';
+import { replaceFile } from '../storage/files.ts';
 import { readDrives } from './smart-reader.ts';
 
 export async function runDrives(argv: readonly string[]): Promise<number> {
@@ -9,9 +10,6 @@ export async function runDrives(argv: readonly string[]): Promise<number> {
   const reading: DriveReading = { ...(await readDrives()), atUnixMs: Date.now() };
   const text = `${JSON.stringify(reading)}\n`;
   if (to === undefined) await new Promise((resolve) => process.stdout.write(text, resolve));
-  else {
-    await writeFile(`${to}.new`, text, { mode: 0o640 });
-    await rename(`${to}.new`, to);
-  }
+  else await replaceFile(to, text, { mode: 0o640 });
   return 0;
 }

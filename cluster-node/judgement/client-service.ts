@@ -2,6 +2,7 @@
  * Judges whether clients are served at one moment. It needs no history, because the nodes report what has lasted. So a
  * command that has just started, a running console and the replay of a flight record all come to the same result.
  */
+import { isMajority } from '../contract/configuration.ts';
 import { isBroken, type ProbeFailure } from '../contract/probes.ts';
 import type { RecordedSample } from '../contract/recording.ts';
 import { type Refusal, type ServingReport, servingIn } from '../contract/serving.ts';
@@ -143,7 +144,7 @@ function refusedPuts(nodes: readonly ServingNode[]): Judged {
   const isAnyTaking = nodes.some(({ report }) => report?.refusesPuts === false);
   return {
     findings: findingAt('putsRefused', refusing),
-    isStopped: !isAnyTaking && 2 * refusing.length > nodes.length,
+    isStopped: !isAnyTaking && isMajority(refusing.length, nodes.length),
   };
 }
 

@@ -9,6 +9,7 @@ import * as z from 'zod';
 import { exitReasonSchema } from '../contract/exit-codes.ts';
 import { nodeLayout } from '../contract/host-layout.ts';
 import { systemErrorSchema } from '../contract/system-error.ts';
+import { replaceFileSync } from '../storage/files.ts';
 
 const KEPT_EXITS = 20;
 const exitsSchema = z.array(
@@ -22,11 +23,7 @@ export const diskExitsPathOf = (birthPath: string) => join(dirname(birthPath), n
 export function noteDiskExit(path: string, exit: Exits[number]): void {
   try {
     const exits = [...notedIn(path), exit].slice(-KEPT_EXITS);
-    writeFileSync(`${path}.new`, JSON.stringify(exits), { mode: 0o600, flush: true });
-    renameSync(`${path}.new`, path);
-    const folder = openSync(dirname(path), 'r');
-    fsyncSync(folder);
-    closeSync(folder);
+    replaceFileSync(path, JSON.stringify(exits), { isDurable: true });
   } catch {
     // This folder may be on the same disk. Then only the log tells of the exit.
   }

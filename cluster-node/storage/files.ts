@@ -1,5 +1,5 @@
 /** Helpers for files that must survive a power cut: sync the contents, then create the name, then sync its folder. */
-import { closeSync, openSync, readSync } from 'node:fs';
+import { closeSync, fsyncSync, openSync, readSync, renameSync, writeFileSync } from 'node:fs';
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
@@ -13,18 +13,56 @@ export async function syncFolder(path: string): Promise<void> {
   }
 }
 
-/** Replaces `path` atomically and durably. */
-export async function writeFileDurably(path: string, contents: Buffer): Promise<void> {
+/** Gives a synced file its final name in the same folder, and makes that name durable. */
+export async function renameDurably(temporary: string, path: string): Promise<void> {
+  await rename(temporary, path);
+  await syncFolder(dirname(path));
+}
+
+interface Replacing {
+  /** Default: 0600. */
+  readonly mode?: number;
+  /** Syncs the file and its folder. Otherwise a power cut may leave the old file, or an empty one. */
+  readonly isDurable?: boolean;
+}
+
+/** Replaces `path` atomically, so that no reader finds half of the file. */
+export async function replaceFile(
+  path: string,
+  contents: Buffer | string,
+  { mode = 0o600, isDurable = false }: Replacing = {},
+): Promise<void> {
   const temporary = `${path}.tmp`;
-  const handle = await open(temporary, 'w', 0o600);
+  const handle = await open(temporary, 'w', mode);
   try {
     await handle.writeFile(contents);
-    await handle.sync();
+    if (isDurable) await handle.sync();
   } finally {
     await handle.close();
   }
-  await rename(temporary, path);
-  await syncFolder(dirname(path));
+  await (isDurable ? renameDurably : rename)(temporary, path);
+}
+
+/** Like `replaceFile`, for a caller that must not yield. */
+export function replaceFileSync(
+  path: string,
+  contents: string,
+  { mode = 0o600, isDurable = false }: Replacing = {},
+): void {
+  writeFileSync(`${path}.tmp`, contents, { mode, flush: isDurable });
+  renameSync(`${path}.tmp`, path);
+  if (!isDurable) return;
+  const folder = openSync(dirname(path), 'r');
+  try {
+    fsyncSync(folder);
+  } finally {
+    closeSync(folder);
+  }
+}
+
+/** Replaces `path` atomically and durably. */
+export function writeFileDurably(path: string, contents: Buffer): Promise<void> {
+  return replaceFile(path, contents, { isDurable: true });
 }
 
 /** Writes everything or throws: one `write` may write less than it was given. */

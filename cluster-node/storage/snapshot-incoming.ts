@@ -3,7 +3,7 @@ import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Slot } from '../contract/ballot.ts';
 import { DataDamagedError, isNoSpace, SnapshotFailedError } from './errors.ts';
-import { syncFolder, writeFully } from './files.ts';
+import { renameDurably, syncFolder, writeFully } from './files.ts';
 import { type BuildFromSnapshot, type BuiltSnapshot, buildFromSnapshotFile } from './snapshot-file.ts';
 
 /** The snapshot that a peer offers. */
@@ -139,8 +139,7 @@ export class IncomingSnapshot {
         throw new DataDamagedError(
           `the fetched snapshot belongs to the cluster ${info.clusterId}, not to ${this.#clusterId}; replace the node that sent it`,
         );
-      await rename(this.#partial, this.#final);
-      await syncFolder(dirname(this.#final));
+      await renameDurably(this.#partial, this.#final);
       return { info, built };
     } catch (cause) {
       await this.#end().catch(() => undefined);

@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import type { Slot } from '../contract/ballot.ts';
 import { DataDamagedError, SnapshotFailedError } from './errors.ts';
-import { readFully, syncFolder, writeFully } from './files.ts';
+import { readFully, renameDurably, syncFolder, writeFully } from './files.ts';
 import {
   type BuildFromSnapshot,
   type BuiltSnapshot,
@@ -145,8 +145,7 @@ export class SnapshotStore {
         throw Object.assign(new Error('ENOSPC: no space left beside the log'), { code: 'ENOSPC' });
       const encoder = new SnapshotEncoder({ clusterId: this.#clusterId, slot, configuration });
       const info = await this.#fill(temporary, encoder, { chunks, signal });
-      await rename(temporary, this.pathOf(slot));
-      await syncFolder(this.#folder);
+      await renameDurably(temporary, this.pathOf(slot));
       await this.#keep(info);
       return info;
     } catch (cause) {

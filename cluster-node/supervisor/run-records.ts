@@ -5,6 +5,7 @@ import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { nodeLayout } from '../contract/host-layout.ts';
+import { replaceFileSync } from '../storage/files.ts';
 import { nodeArguments } from './launch.ts';
 import { identify, isAlive, type ProcessIdentity, processIdentitySchema } from './process-identity.ts';
 
@@ -21,8 +22,7 @@ export function writeRecord(nodeDir: string, name: RecordName, identity: Process
 /** Replaces the file atomically, so that no reader finds half of it. */
 export function replaceJson(path: string, value: unknown): void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-  writeFileSync(`${path}.new`, JSON.stringify(value), { mode: 0o600 });
-  renameSync(`${path}.new`, path);
+  replaceFileSync(path, JSON.stringify(value));
 }
 
 export function removeRecord(nodeDir: string, name: RecordName): void {

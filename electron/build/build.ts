@@ -20,6 +20,7 @@ import { fileURLToPath } from 'node:url';
 import { type BuildOptions, build, type OutputFile } from 'esbuild';
 import { clusterFileJsonSchema } from '../contract/cluster-file-format.ts';
 import { NOTICES_FILE, NOTICES_MODULE } from '../contract/notices.ts';
+import { replaceFileSync } from '../engine/state/computer/private-files.ts';
 import { withLoader } from './node-program.ts';
 import { bundledByEsbuild, bundledByVite } from './notices/bundled-files.ts';
 import { collectNotices, formatNotices } from './notices/notices.ts';
@@ -154,8 +155,7 @@ function recordBuild(): void {
     version: packageJson.version,
     nodeBundle: { version: `${packageJson.version}-${sha256.slice(0, 12)}`, sha256 },
   };
-  writeFileSync(join(dist, 'build.json.new'), `${JSON.stringify(record, null, 2)}\n`);
-  renameSync(join(dist, 'build.json.new'), join(dist, 'build.json'));
+  replaceFileSync(join(dist, 'build.json'), `${JSON.stringify(record, null, 2)}\n`, 0o666);
 }
 
 const sources = sourcesDigest(root);

@@ -1,5 +1,6 @@
 /** Taking a cluster over from another console, by the record that its hosts keep. */
 import * as z from 'zod';
+import { isMajority } from '../../cluster-node/contract/configuration.ts';
 import {
   clusterIdSchema,
   failureSchema,
@@ -104,7 +105,7 @@ export type SharedRecord = z.infer<typeof sharedRecordSchema>;
  * nobody saw.
  */
 export function hasMajorityAnswered({ hosts, unreached }: Pick<SharedRecord, 'hosts' | 'unreached'>): boolean {
-  return hosts - unreached.length > hosts / 2;
+  return isMajority(hosts - unreached.length, hosts);
 }
 
 /** Text of a file that holds a cluster's authority and its private key, encrypted with a passphrase. */

@@ -5,6 +5,7 @@
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import * as z from 'zod';
+import { replaceFileSync } from '../engine/state/computer/private-files.ts';
 import type { Sealing } from './sealing.ts';
 
 const fileSchema = z.record(z.string(), z.string());
@@ -54,7 +55,6 @@ export class SecretFile {
 
   #write(secrets: Record<string, string>): void {
     mkdirSync(dirname(this.#path), { recursive: true, mode: 0o700 });
-    writeFileSync(`${this.#path}.new`, JSON.stringify(secrets), { mode: 0o600 });
-    renameSync(`${this.#path}.new`, this.#path);
+    replaceFileSync(this.#path, JSON.stringify(secrets));
   }
 }

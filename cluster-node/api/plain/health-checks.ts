@@ -1,4 +1,5 @@
 /** The checks behind /livez, /readyz and /health, with etcd's names, parameters and words. */
+import { isMajority } from '../../contract/configuration.ts';
 import { AlarmType } from '../../contract/etcd/rpc.ts';
 import { etcdErrors } from '../../machine/errors.ts';
 import { type NodePort, NodeUnavailableError } from '../port.ts';
@@ -87,7 +88,7 @@ function alarmsThatHinder(node: CheckedNode): string[] {
   const voters = node.members.filter(({ role }) => role === 'voter');
   const withSpace = voters.filter(({ nodeId }) => !troubles.get(nodeId)?.noSpace);
   const isActivated = (type: AlarmType) => node.machine.admin.alarms.some((alarm) => alarm.type === type);
-  const lacksSpace = own?.noSpace || withSpace.length * 2 <= voters.length || isActivated(AlarmType.NOSPACE);
+  const lacksSpace = own?.noSpace || !isMajority(withSpace.length, voters.length) || isActivated(AlarmType.NOSPACE);
   const isCorrupt = own?.corrupt || isActivated(AlarmType.CORRUPT);
   return [...(lacksSpace ? ['NOSPACE'] : []), ...(isCorrupt ? ['CORRUPT'] : [])];
 }

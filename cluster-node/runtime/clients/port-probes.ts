@@ -8,6 +8,7 @@ import * as z from 'zod';
 import { Prober, type ProberParts, type ProbeTarget } from '../../contract/prober.ts';
 import { PROBE_SERVER_NAME, probeTimeoutMs } from '../../contract/probes.ts';
 import { PROBE_CURVE, probeOver } from '../../formats/probe-call.ts';
+import { replaceFile } from '../../storage/files.ts';
 import { WATCHED_PORTS_FILE } from '../../storage/notes.ts';
 import type { LoadedConfig } from '../birth/load-config.ts';
 
@@ -24,10 +25,7 @@ export function createProber(loaded: ProbingConfig, onChange: NonNullable<Prober
     watched: readNote(path),
     onWatched: (watched) => {
       // A note that is lost is learned again, so it needs no sync, and a failing disk has its own alarm.
-      writing = writing
-        .then(() => writeFile(`${path}.tmp`, JSON.stringify(watched), { mode: 0o600 }))
-        .then(() => rename(`${path}.tmp`, path))
-        .catch(() => undefined);
+      writing = writing.then(() => replaceFile(path, JSON.stringify(watched))).catch(() => undefined);
     },
     onChange,
   });

@@ -5,6 +5,7 @@
  * lie on purpose.
  */
 import type { MemberSlot, Slot } from '../../contract/ballot.ts';
+import { isMajority } from '../../contract/configuration.ts';
 
 /** A hash over everything that the machine holds. */
 export interface StateDigest {
@@ -94,7 +95,7 @@ export class StateAudit {
       const digest = byMember.get(member) as string;
       counts.set(digest, (counts.get(digest) ?? 0) + 1);
     }
-    const [majority] = [...counts].find(([, count]) => count * 2 > voters.length) ?? [];
+    const [majority] = [...counts].find(([, count]) => isMajority(count, voters.length)) ?? [];
     if (majority === undefined) {
       const isSplit = counts.size > 1 && voices.length === voters.length && !reported.has(0);
       if (!isSplit) return [];

@@ -1,7 +1,7 @@
 /** Creates files and folders that only this user can read, and makes them durable. Some contain keys. */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { chmodSync, closeSync, mkdirSync, openSync, statSync } from 'node:fs';
+import { chmodSync, closeSync, mkdirSync, openSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { type FileHandle, open, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
 import { folderIn } from './folders.ts';
@@ -94,6 +94,12 @@ export async function syncFolder(path: string): Promise<void> {
   if (system === 'windows') return;
   const folder = await open(path, 'r');
   await folder.sync().finally(() => folder.close());
+}
+
+/** Replaces a file atomically, so that no reader finds half of it. Syncs nothing. */
+export function replaceFileSync(path: string, content: string, mode = 0o600): void {
+  writeFileSync(`${path}.new`, content, { mode });
+  renameSync(`${path}.new`, path);
 }
 
 /** Replaces a file atomically with mode 0600, and syncs it and its folder. */

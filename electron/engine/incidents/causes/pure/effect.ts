@@ -1,6 +1,7 @@
 /** What clients noticed, and who led meanwhile. */
 
 import { DISK_HANGS_AFTER_MS } from '../../../../../cluster-node/contract/conditions.ts';
+import { isMajority } from '../../../../../cluster-node/contract/configuration.ts';
 import type { Evidence } from '../../../../contract/causes.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { type Found, nodeSeries, weights } from './cause.ts';
@@ -104,7 +105,7 @@ function stops(facts: IndexedFacts): Effect[] {
 
 /** Then every quorum has a node whose record is known, or whose disk is known to hang. */
 const isMajorityRead = ({ nodes }: IndexedFacts) =>
-  nodes.filter((node) => node.problem === null || hangOf(node) !== null).length > nodes.length / 2;
+  isMajority(nodes.filter((node) => node.problem === null || hangOf(node) !== null).length, nodes.length);
 
 /** A decision between two stops does not end the outage, unless some write was acknowledged in time. */
 function untilServed({ nodes }: IndexedFacts, sorted: readonly Period[]): Period[] {
