@@ -1,5 +1,4 @@
 /** `synod-node drives [FILE]`: reads SMART once, which needs root. It uses nothing that a node can write. */
-import { rename, writeFile } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
 import type { DriveReading } from '../contract/host-report.ts';
 import { replaceFile } from '../storage/files.ts';

@@ -2,7 +2,7 @@
  * The runs that a failing disk ended, in a file beside the node's `born.json`. The flight record is on the disk that
  * failed, and the log may not survive the reset of the host that often follows.
  */
-import { closeSync, fsyncSync, openSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';

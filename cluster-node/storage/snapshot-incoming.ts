@@ -1,9 +1,8 @@
 /** A snapshot on its way from a peer, in a file that outlives a restart, so that the fetch resumes where it stopped. */
-import { type FileHandle, open, rename, rm } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { type FileHandle, open, rm } from 'node:fs/promises';
 import type { Slot } from '../contract/ballot.ts';
 import { DataDamagedError, isNoSpace, SnapshotFailedError } from './errors.ts';
-import { renameDurably, syncFolder, writeFully } from './files.ts';
+import { renameDurably, writeFully } from './files.ts';
 import { type BuildFromSnapshot, type BuiltSnapshot, buildFromSnapshotFile } from './snapshot-file.ts';
 
 /** The snapshot that a peer offers. */

@@ -8,7 +8,7 @@
  * None of it is a vote: a snapshot that cannot be written or is damaged costs a longer log or a fetch from a peer, never
  * the node. Writing is slow on purpose and synced as it goes, so that the log's own syncs never queue behind it.
  */
-import { mkdir, open, readdir, rename, rm, stat, statfs } from 'node:fs/promises';
+import { mkdir, open, readdir, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import type { Slot } from '../contract/ballot.ts';

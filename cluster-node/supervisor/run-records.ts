@@ -1,7 +1,7 @@
 /**
  * Files in a node's run folder that record which processes belong to it, so that they are found again after a crash.
  */
-import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { nodeLayout } from '../contract/host-layout.ts';

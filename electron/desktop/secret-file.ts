@@ -2,7 +2,7 @@
  * Passwords and passphrases for hosts, encrypted by the operating system (Keychain, DPAPI, Secret Service) in one file
  * of the state folder. Without such encryption nothing is stored.
  */
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import * as z from 'zod';
 import { replaceFileSync } from '../engine/state/computer/private-files.ts';

@@ -1,6 +1,5 @@
 /** The probes that this node makes of its peers' client ports, and its note of those that it has reached. */
 import { readFileSync } from 'node:fs';
-import { rename, writeFile } from 'node:fs/promises';
 import net from 'node:net';
 import { join } from 'node:path';
 import tls from 'node:tls';

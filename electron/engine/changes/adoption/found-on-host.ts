@@ -4,7 +4,6 @@
  * which is never logged.
  */
 import { type DutiesFile, dutiesIn } from '../../../../cluster-node/contract/duties.ts';
-import type { PlaceName } from '../../../../cluster-node/contract/host-layout.ts';
 import { type HostPlace, hostPlace, nodeLayout } from '../../../../cluster-node/contract/host-layout.ts';
 import { nodeConfigSchema } from '../../../../cluster-node/contract/node-config.ts';
 import { loginFor } from '../../hosts/port/host-port.ts';

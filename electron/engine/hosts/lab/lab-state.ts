@@ -2,7 +2,7 @@
  * The files of a lab: its folder, the file that describes it, and the marker that proves that Synod may delete the
  * folder.
  */
-import { chmod, lstat, mkdir, readdir, readFile, realpath, writeFile } from 'node:fs/promises';
+import { chmod, lstat, mkdir, readdir, realpath, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { writeDurably } from '../../state/computer/private-files.ts';

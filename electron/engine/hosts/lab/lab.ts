@@ -33,7 +33,7 @@ import {
 } from './lab-state.ts';
 import { type LabNetwork, networkOf, randomPort, reserveNetwork } from './ports.ts';
 import { isAlive, signalProcess } from './process-identity.ts';
-import { type ListeningReport, type ServerReport, serverReportSchema } from './server-report.ts';
+import { type ListeningReport, serverReportSchema } from './server-report.ts';
 
 export interface LabServerProgram {
   /** Node 24. */

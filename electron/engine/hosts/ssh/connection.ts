@@ -32,7 +32,6 @@ import { CommandRun, type ExecOptions, type ExecResult } from './command-run.ts'
 import { cpuMeasure } from './cpu-use.ts';
 import { dial } from './dial.ts';
 import { type HostChannel, type HostShell, hostChannel } from './host-channel.ts';
-import type { WakeSenses } from './wake.ts';
 
 export type HostConnectionState =
   | { kind: 'idle' }

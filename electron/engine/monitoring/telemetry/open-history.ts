@@ -1,6 +1,4 @@
-import type { Logger } from 'pino';
 import type { HostContext } from '../../hosts/registry/context.ts';
-import type { FleetStore } from '../../state/store/store.ts';
 import { HistoryStore } from './store/history-store.ts';
 
 /** Returns null if history is kept in memory only. */

@@ -21,7 +21,8 @@ export async function* latest<T>(options: LatestOptions<T>): AsyncGenerator<T, v
   let changed = Promise.withResolvers<void>();
   const unsubscribe = subscribe(() => changed.resolve());
   try {
-    while (!signal?.aborted) {
+    for (;;) {
+      if (signal?.aborted) return;
       changed = Promise.withResolvers<void>();
       const value = read();
       yield value;

@@ -2,7 +2,7 @@
  * Reads trusted host keys from known_hosts files. Adds keys that the operator has confirmed to Synod's own file. The
  * check of an offered key is `judgeHostKey` in ../basics/known-hosts.ts.
  */
-import { mkdir, open, writeFile } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import {
   fingerprintOf,

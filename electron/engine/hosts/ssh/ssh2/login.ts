@@ -3,7 +3,7 @@ import ssh2, { type AnyAuthMethod, type AuthenticationType } from 'ssh2';
 import { SECRET_FILE_BYTES } from '../../../../contract/text-file.ts';
 import { usualSshAgent } from '../../../state/computer/programs.ts';
 import { readSmallFile } from '../../../state/computer/small-file.ts';
-import type { Questions, SecretCallback, SshAuth, SshTarget } from '../basics/target.ts';
+import type { Questions, SshAuth, SshTarget } from '../basics/target.ts';
 import { ChosenKeysAgent, chooseKeys, publicKeyOf } from '../keys/agent-keys.ts';
 import { type OpenedKey, openKey } from '../keys/private-key.ts';
 
@@ -112,7 +112,8 @@ export class Login {
   async #encryptedKey(auth: Way<'key'>, text: Buffer): Promise<AnyAuthMethod | null> {
     let last: string | null = null;
     const ask = auth.passphrase;
-    for (let tries = 0; ask !== undefined && tries < MAX_TRIES; tries++) {
+    if (ask === undefined) return this.#skipLocked(auth.path, false);
+    for (let tries = 0; tries < MAX_TRIES; tries++) {
       const passphrase = await this.#fromOperator(() => ask(last !== null));
       if (passphrase === null || passphrase === last) break;
       const opened = openKey(text, passphrase);

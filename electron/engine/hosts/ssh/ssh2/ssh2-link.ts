@@ -7,7 +7,6 @@ import {
   LOGIN_SHELL,
   notStarted,
   type RunningCommand,
-  type RunningShell,
   TERMINAL_TYPE,
   type TerminalSize,
 } from '../basics/link.ts';

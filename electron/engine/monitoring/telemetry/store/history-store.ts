@@ -16,7 +16,6 @@ import {
   type ToThread,
 } from './messages.ts';
 import { packFrame } from './packed-second.ts';
-import type { Tier } from './tiers.ts';
 
 /** Maximum number of seconds that wait for the disk. */
 const MOST_WAITING = 30;
