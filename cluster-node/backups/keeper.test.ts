@@ -146,6 +146,19 @@ it('is not misled by a long pause or a backup from the future', () => {
   expect(expiredOf([...backups, at(900 * DAY)], keep, START + 2 * DAY)).toEqual(expired);
 });
 
+it('takes one more backup if the log asks for it, also in a new cluster', async () => {
+  const site = await new Site(6 * HOUR).start(...VOTERS);
+  const ask = async (wantedAfterUnixMs: number) => {
+    site.policy.wantedAfterUnixMs = wantedAfterUnixMs;
+    for (const { keeper } of site.hosts) keeper?.wake();
+    await site.pass(5 * MINUTE);
+    return site.store.length;
+  };
+  const sentUnixMs = () => site.host(1).keeper?.sentUnixMs(1) ?? 0;
+  expect([await ask(0), await ask(0), await ask(sentUnixMs())]).toEqual([1, 1, 2]);
+  expect(sentUnixMs()).toBe(site.taken.at(-1)?.createdAtUnixMs);
+});
+
 it('makes room from the oldest on, but never with the last good one', async () => {
   const site = await new Site(HOUR).start(1, 2, 3);
   for (const host of site.hosts) host.roomBytes = 3 * SIZE;

@@ -66,7 +66,7 @@ export class BackupKeeper {
   /** Needs at which every node in line has failed. */
   readonly #troubles = new Map<Task, string>();
   #backups: BackupNote[] = [];
-  /** Of all nodes that have answered last. */
+  /** The backups of all nodes, at the last survey. */
   #ofAll: BackupNote[] = [];
   #sent = { revision: 0, unixMs: 0 };
   #ownDiskOf: number | undefined;

@@ -110,7 +110,7 @@ export class NodeBackups {
       onFailure: (text) => this.#closed.signal.aborted || logger.warn(text),
     };
     this.#keeper = new BackupKeeper(port, parts.everyMs);
-    this.#shipper = parts.log && this.#shipperOn(parts.log, port.onFailure);
+    this.#shipper = parts.log && this.#shipperOn(parts.log, (text) => port.onFailure(text));
     parts.duties.follow((file) => {
       this.#dutiesChanged.abort();
       this.#dutiesChanged = new AbortController();

@@ -25,7 +25,7 @@ export interface ShippingParts extends LogSource, Pick<ShipperPort, 'self' | 'du
   readonly sentUnixMs: () => number;
   /** Free beyond what the log and a new backup need. */
   readonly spareBytes: () => Promise<number>;
-  /** By the duties of this moment. The signal ends the job when those change. */
+  /** Gives a job what the present duties say. The signal ends the job when those change. */
   readonly prepare: (bytes: number) => Promise<{
     readonly job: Pick<JobOf<'sendPiece'>, 'folder' | 'keepFreeBytes' | 'recipients'> & {
       readonly store: ReachedStore;

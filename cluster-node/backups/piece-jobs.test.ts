@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { backupName } from '../contract/backups.ts';
@@ -103,6 +104,13 @@ it('sends a piece of unknown size to S3 in parts', async () => {
   const [store, large] = [await bucket(), Buffer.alloc(17 * 2 ** 20, 'piece')];
   await putPiece(store, nameOf(1, 2), [large]);
   expect((await buffer(store.read(nameOf(1, 2)))).equals(large)).toBe(true);
+});
+
+it('deletes a piece that comes back changed', async () => {
+  const store = new FolderStore(folder());
+  store.read = () => Readable.from([Buffer.from('bites')]);
+  await expect(putPiece(store, nameOf(1, 2), bytes)).rejects.toThrow('other bytes');
+  expect(await store.namesIn(FOLDER)).toEqual([]);
 });
 
 it('writes no piece through a link, into a missing store, or into the space of the log', async () => {

@@ -1,5 +1,5 @@
 /** What jobs do with the pieces of log in a store. */
-import { createHash } from 'node:crypto';
+import { crc32 } from 'node:zlib';
 import { type BackupNote, type NamedBackup, NOTE_ENDING, noteIn } from '../contract/backups.ts';
 import { parseGenerationId } from '../contract/generation.ts';
 import { piecesAfter } from '../contract/periods.ts';
@@ -7,7 +7,7 @@ import { type NamedPiece, pieceFolderOf, pieceNameStart, readPieceName } from '.
 import type { StoreEnds } from '../contract/shipping.ts';
 import { finishedNameOf } from './folder-store.ts';
 import { newestFirst } from './retention.ts';
-import { type Bytes, MOST_NOTE_BYTES, notedIn, type Store, textOf, verify } from './store.ts';
+import { type Bytes, MOST_NOTE_BYTES, notedIn, type Store, textOf } from './store.ts';
 
 /** Pieces and backups are dated by different clocks. */
 const SKEW_MS = 600_000;
@@ -17,19 +17,30 @@ const REMOVED_AT_ONCE = 16;
 /** What is left then goes after the next backup. */
 export const PRUNE_PIECES_MS = 120_000;
 
-/** Writes a piece and reads it back. */
+/** Writes a piece and reads it back. It compares a CRC-32, because SHA-256 would be half of the job's work. */
 export async function putPiece(store: Store, name: string, bytes: Bytes): Promise<void> {
-  const hash = createHash('sha256');
-  let fileBytes = 0;
-  async function* hashed() {
-    for await (const chunk of bytes) {
-      hash.update(chunk);
-      fileBytes += chunk.length;
-      yield chunk;
-    }
+  const [sent, read] = [new Tally(), new Tally()];
+  async function* tallied() {
+    for await (const chunk of bytes) yield sent.add(chunk);
   }
-  await store.write(name, hashed());
-  await verify(store, { name, fileBytes, fileSha256: hash.digest('hex') });
+  await store.write(name, tallied());
+  for await (const chunk of store.read(name)) read.add(chunk);
+  if (read.bytes === sent.bytes && read.crc === sent.crc) return;
+  // A store that refuses to delete it must not hide the cause.
+  await store.remove(name).catch(() => undefined);
+  throw new Error(`${store.location} gave a piece back with other bytes than it was given`);
+}
+
+class Tally {
+  bytes = 0;
+  crc = 0;
+
+  add(chunk: Uint8Array): Uint8Array {
+    // zlib may answer an empty buffer with its initial value.
+    if (chunk.length > 0) this.crc = crc32(chunk, this.crc);
+    this.bytes += chunk.length;
+    return chunk;
+  }
 }
 
 /** Lists only the pieces since that time or since the newest backup. Deletes what interrupted jobs have left among them. */

@@ -51,7 +51,7 @@ export interface ShipperPort {
 
 const TELL_EVERY_MS = 4000;
 const SILENT_AFTER_MS = 10_000;
-/** Of the log, whose records are larger than those of a piece. */
+/** A piece ends after this much of the log, whose records are larger than its own. */
 const PIECE_BYTES = 64 * 2 ** 20;
 /** Far more than a node keeps. */
 const MOST_CUTS = 64;

@@ -57,11 +57,11 @@ export async function textOf(bytes: Bytes, mostBytes: number): Promise<string | 
 }
 
 /** Reads a file back, and deletes it if it differs. */
-export async function verify(store: Store, note: Size & { readonly name: string }): Promise<void> {
+export async function verify(store: Store, note: BackupNote): Promise<void> {
   const { name } = note;
   const flaw = flawOf(await sizeOf(store.read(name)), note);
   if (flaw === null) return;
-  // A store that refuses to delete it must not hide the cause.
+  // Without a note it counts for nothing, so a store that refuses to delete it must not hide the cause.
   await store.remove(name).catch(() => undefined);
   throw new Error(`${store.location}/${name} was read back, and ${flaw}`);
 }

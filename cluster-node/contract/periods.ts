@@ -72,7 +72,7 @@ export function restorableOf(backups: readonly Base[], pieces: readonly Piece[])
       return [{ clusterId, cause, from, to: next.from }];
     }),
   );
-  return { periods: all.map(({ isOpen: _, ...period }) => period), gaps };
+  return { periods: all.map((period) => periodSchema.parse(period)), gaps };
 }
 
 /** `isOpen`: the store has pieces of later slots, which the period does not reach. */

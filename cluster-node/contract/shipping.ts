@@ -21,7 +21,7 @@ const progressSchema = storeEndsSchema.extend({
 export type Progress = z.infer<typeof progressSchema>;
 
 export const shipperStateSchema = z.object({
-  /** Of the duties that it follows. */
+  /** The revision of the duties that it follows. */
   revision: z.number(),
   progress: progressSchema.nullable(),
   /** The time of the newest backup that it knows to be in the store. */
@@ -32,7 +32,7 @@ export const shipperStateSchema = z.object({
   /** It is a voter with a quorum, and nothing speaks against its log. */
   isAble: z.boolean(),
   isBusy: z.boolean(),
-  /** `version`: of the progress at that time. */
+  /** `version`: that of the progress at that time. */
   failure: z.object({ text: z.string(), atUnixMs: z.number(), version: z.number() }).nullable(),
 });
 export type ShipperState = z.infer<typeof shipperStateSchema>;

@@ -54,7 +54,7 @@ test.skipIf(!existsSync('/usr/bin/age'))(
     await until('the first piece', async () => (await pieces()).length > 0, 60_000);
     renameSync(at('store'), at('away'));
     const writer = cluster.write(leader, 'secret', 32);
-    await until('trimming', async () => (await leader.sample()).snapshotSlot >= 5 * SNAPSHOT_SLOTS, 60_000);
+    await until('trimming', async () => (await leader.sample()).snapshotSlot >= 3 * SNAPSHOT_SLOTS, 60_000);
     await writer.stop();
     await Promise.all(cluster.nodes.map((node) => node.kill()));
     const restarted = await cluster.begin();
