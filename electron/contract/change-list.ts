@@ -61,7 +61,7 @@ export function changeText({ puts, deletes }: Pick<ListedChange, 'puts' | 'delet
 
 /** "config/limits", or "config/…" for several keys. */
 export function changedKeysText({ prefix, isOneKey }: Pick<ListedChange, 'prefix' | 'isOneKey'>): string {
-  return isOneKey ? prefix : prefix === '' ? '(no common prefix)' : `${prefix}…`;
+  return isOneKey ? prefix : prefix === '' ? 'no common prefix' : `${prefix}…`;
 }
 
 export const byText = (stamp: Stamp | null): string => (stamp === null ? NOT_RECORDED : authorName(stamp.author));

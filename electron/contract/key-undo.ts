@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { inspections, MOST_PAGE_BYTES } from '../../cluster-node/contract/inspection.ts';
 import {
+  changeFilterSchema,
   type Fate,
   leftFates,
   listedChangeSchema,
@@ -24,8 +25,10 @@ const undoQuestionSchema = z.object({
   prefix: prefixSchema,
   target: z.discriminatedUnion('kind', [
     z.object({ kind: z.literal('revisions'), spans: spansSchema.min(1) }),
-    /** Everything after this time, up to `seen`. */
-    z.object({ kind: z.literal('since'), atUnixMs: z.number().min(0).max(8e15) }),
+    /** The changes after this time that match, up to `seen`. */
+    changeFilterSchema
+      .pick({ by: true, onlyDeletions: true })
+      .extend({ kind: z.literal('since'), atUnixMs: z.number().min(0).max(8e15) }),
   ]),
   /** The revision of an earlier preview, to go on with that undo. null: now. */
   seen: revisionSchema.nullable(),

@@ -14,7 +14,7 @@ import {
 import { formatTime, isRelativeTime } from '../../contract/times.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { again, commandLine, type OtherOptions } from '../again.ts';
-import { command } from '../command.ts';
+import { command, type Values } from '../command.ts';
 import { agreeToPreview } from '../consent.ts';
 import { CommandFailure, failureIn, Interrupted, note, printResult, repeatWith, UsageError } from '../context.ts';
 import { storedCluster } from '../find.ts';
@@ -33,6 +33,16 @@ import {
   whereOf,
 } from './data.ts';
 
+const pickOptions = {
+  '--by <name>': 'only changes whose author contains this: a user, certificate, address or operator',
+  '--deletions': 'only changes that deleted keys',
+};
+const targetOptions = {
+  '--revision <number>': 'take back this one change; or several, as in 341-350+352',
+  '--to <time>': 'take back the changes since then: how long ago (15m), a time (14:02), or a date and time',
+  ...pickOptions,
+};
+
 export const keyChangeCommands = [
   command('kv changes [prefix]', {
     about: 'list who changed keys and when, newest first; a revision is one line',
@@ -40,8 +50,7 @@ export const keyChangeCommands = [
       ...readNowOptions,
       '--from <time>': 'start: how long ago (15m), a time (14:02), or a date and time',
       '--to <time>': 'end, in the same form',
-      '--by <name>': 'only authors that contain this: a user, certificate, address or operator',
-      '--deletions': 'only changes that deleted keys',
+      ...pickOptions,
       '--revision <number>': 'begin at this revision and go back',
       '--count <n>': { about: 'how many', parse: wholeNumber(1, 1000), default: 50 },
     },
@@ -79,8 +88,7 @@ export const keyChangeCommands = [
     about: 'take changes back with new writes, after a preview; keeps later writes, and is safe to repeat',
     args: { prefix: "only keys that start with this; needed with --to, where '' means all keys" },
     options: {
-      '--revision <number>': 'take back this one change; or several, as in 341-350+352',
-      '--to <time>': 'take back all changes since then: how long ago (15m), a time (14:02), or a date and time',
+      ...targetOptions,
       '--seen <revision>': 'the revision of an earlier preview; what was written after it is kept',
       ...previewedOptions,
     },
@@ -132,12 +140,10 @@ function limitsOf({ oldest, next, hasUnrecorded }: ChangeList, fromUnixMs: numbe
   ].filter((line) => line !== false);
 }
 
-function targetOf({
-  prefix,
-  revision,
-  to,
-}: Partial<Record<'prefix' | 'revision' | 'to', string | undefined>>): UndoQuestion['target'] {
+function targetOf(given: Values<typeof targetOptions> & { prefix?: string | undefined }): UndoQuestion['target'] {
+  const { prefix, revision, to, by = '', deletions: onlyDeletions = false } = given;
   if (revision !== undefined && to === undefined) {
+    if (by !== '' || onlyDeletions) throw new UsageError('--by and --deletions go with --to, not with --revision');
     const spans = spansIn(revision);
     if (spans !== null) return { kind: 'revisions', spans };
     throw new UsageError(`"${revision}" is not a revision. "synod kv changes" lists them`);
@@ -145,13 +151,14 @@ function targetOf({
   if (to === undefined || revision !== undefined)
     throw new UsageError('give either --revision, or a prefix with --to. "synod kv changes" lists revisions and times');
   if (prefix === undefined) throw new UsageError("--to needs a prefix. For all keys, give an empty one: ''");
-  return { kind: 'since', atUnixMs: timeOf('--to', to) };
+  return { kind: 'since', atUnixMs: timeOf('--to', to), by, onlyDeletions };
 }
 
 function describe(change: ListedChange): string {
-  const { stamp, revision } = change;
-  const made = stamp === null ? '' : `, at ${formatTime(stamp.atUnixMs)} by ${byText(stamp)}`;
-  return `Revision ${revision} ${changeText(change)}: ${changedKeysText(change)}${made}.`;
+  const { stamp, revision, isOneKey } = change;
+  const keys = isOneKey ? changedKeysText(change) : `(${changedKeysText(change)})`;
+  const made = stamp === null ? '' : ` at ${formatTime(stamp.atUnixMs)}, by ${byText(stamp)}`;
+  return `Revision ${revision} ${changeText(change)} ${keys}${made}.`;
 }
 
 /** Throws CommandFailure if no key is as it was, and none can be taken back. */

@@ -94,7 +94,7 @@ describe('the list of changes', () => {
     using _ = vi
       .spyOn(EtcdClient.prototype, 'inspect')
       .mockRejectedValue(new EtcdCallError('refused', 'unknown method', { refusal: 'unknownMethod' }));
-    const undo = { ...source, prefix: '', seen: null, target: { kind: 'since', atUnixMs: 0 } } as const;
+    const undo = { ...source, prefix: '', seen: null, target: { ...any, kind: 'since', atUnixMs: 0 } } as const;
     for (const ask of [() => list(store), () => store.kv.previewUndo(undo)])
       await expect(ask()).rejects.toMatchObject({ failure: { kind: 'nodeTooOld' } });
   });

@@ -1,4 +1,5 @@
 /** What an undo would do. A node judges the keys, so no value travels for it. */
+import type { InspectionAnswer } from '../../../../cluster-node/contract/inspection.ts';
 import {
   commonStart,
   noUndoTallies,
@@ -6,7 +7,7 @@ import {
   UNDO_EXAMPLES,
   type UndoTallies,
 } from '../../../../cluster-node/contract/key-changes.ts';
-import { onlyRevision, type Spans, spansText } from '../../../../cluster-node/contract/revision-spans.ts';
+import { joinedSpans, onlyRevision, type Spans, spansText } from '../../../../cluster-node/contract/revision-spans.ts';
 import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
 import { keyCount } from '../../../contract/change-list.ts';
 import { examplesOf, keysToWrite, leftAlone, type UndoPreview, type UndoQuestion } from '../../../contract/key-undo.ts';
@@ -25,27 +26,35 @@ export const UNDO_KIND = 'keysUndo';
 /** From this size on, the preview says how much it writes. */
 const MUCH_BYTES = 16 * 2 ** 20;
 const TITLED_SPANS = 3;
+/** Each step sends their revisions, which must fit the smallest request that a cluster can allow. */
+const MOST_PICKED = 20_000;
+
+type Since = Extract<UndoQuestion['target'], { kind: 'since' }>;
 
 export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoQuestion): Promise<UndoPreview> {
   const { target } = asked;
-  const since = target.kind === 'since' && (await revisionAt(nodesFor, { ...asked, ...target, asKnownBy: null }));
+  const moment = target.kind === 'since' && { ...asked, ...target, asKnownBy: null };
+  const after = moment ? (await revisionAt(nodesFor, moment)).revision : 0;
   const nodes = await nodesFor(asked);
   const { cluster, maxRequestBytes: requestBytes } = nodes;
   const { value } = await askNodes(nodes, async (client) => {
     const { header } = await client.range({ key: Uint8Array.of(0), countOnly: true });
     const now = Number(header?.revision);
     const seen = asked.seen ?? now;
-    const after: Spans = since && since.revision < seen ? [[since.revision + 1, seen]] : [];
-    const spans = target.kind === 'revisions' ? target.spans : after;
+    const { spans, hasUnrecorded } =
+      target.kind === 'revisions'
+        ? { spans: target.spans, hasUnrecorded: false }
+        : await spansSince(client, target, { prefix: rawOf(asked.prefix), after, seen });
     refuseFuture(Math.max(seen, spans.at(-1)?.[1] ?? 0), { cluster, now });
     const only = onlyRevision(spans);
     const change =
       only === null ? null : await changeAt(client, only, { prefix: rawOf(asked.prefix), serializable: false });
     // One change of a few keys need not go through all others.
     const prefix = change !== null && change.prefix.length > asked.prefix.length ? change.prefix : asked.prefix;
-    return { seen, spans, change, ...(await tally(client, { prefix: rawOf(prefix), spans, seen, requestBytes })) };
+    const found = await tally(client, { prefix: rawOf(prefix), spans, seen, requestBytes });
+    return { seen, spans, hasUnrecorded, change, ...found };
   });
-  const { seen, spans, change, tallies, common, bytes } = value;
+  const { seen, spans, hasUnrecorded, change, tallies, common, bytes } = value;
   const title = titleOf(asked);
   const total = keysToWrite(tallies);
   const period = target.kind === 'since' && { fromUnixMs: target.atUnixMs, toUnixMs: Infinity };
@@ -60,9 +69,10 @@ export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoQue
       ...leftAlone(tallies),
       tallies.tooLarge.count > 0 &&
         `To write large keys too, raise the setting “${settingTexts.maxRequestBytes.label}”, apply it, and undo again.`,
+      hasUnrecorded && 'Some changes since then have no recorded author, and are not taken back.',
       bytes >= MUCH_BYTES && `This writes ${formatBytes(bytes)}, which count towards the quota.`,
       covered !== undefined &&
-        `An undo ran after that time: “${covered.title}”. What it wrote to these keys is taken back too.`,
+        `An undo ran after that time: “${covered.title}”. If it wrote these keys, that is taken back too.`,
     ].filter((warning) => warning !== false),
     plan: { title, prefix: prefix.startsWith(asked.prefix) ? prefix : asked.prefix, spans, seen, total },
     tallies,
@@ -71,12 +81,40 @@ export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoQue
   };
 }
 
+/** The revisions after `after` and up to `seen` that the target means. */
+async function spansSince(
+  client: EtcdClient,
+  { atUnixMs, by, onlyDeletions }: Since,
+  { prefix, after, seen }: { prefix: string; after: number; seen: number },
+): Promise<{ spans: Spans; hasUnrecorded: boolean }> {
+  if (by === '' && !onlyDeletions) return { spans: after < seen ? [[after + 1, seen]] : [], hasUnrecorded: false };
+  const filter = { prefix, by, onlyDeletions, fromUnixMs: atUnixMs, toUnixMs: null, serializable: false };
+  const picked: Spans = [];
+  let hasUnrecorded = false;
+  for (let upTo: number | null = seen; upTo !== null && upTo > after; ) {
+    const page: InspectionAnswer<'Changes'> = await client.inspect('Changes', { ...filter, upTo, limit: 1000 });
+    if (page.oldest.revision > after + 1) throw compacted(after + 1);
+    for (const { revision } of page.changes) if (revision > after) picked.push([revision, revision]);
+    if (picked.length > MOST_PICKED)
+      throw new FailureError({
+        kind: 'refused',
+        message: `More than ${MOST_PICKED.toLocaleString('en-US')} changes match, which is too many to pick one by one.`,
+        nextStep: 'Undo longer prefixes one after the other, or all changes of this prefix, whoever made them.',
+      });
+    hasUnrecorded ||= page.hasUnrecorded;
+    upTo = page.next;
+  }
+  return { spans: joinedSpans(picked), hasUnrecorded };
+}
+
 async function tally(client: EtcdClient, asked: { prefix: string; spans: Spans; seen: number; requestBytes: number }) {
   const sum = { tallies: noUndoTallies(), common: null as string | null, bytes: 0 };
   for (let from = asked.spans.length === 0 ? null : ''; from !== null; ) {
     const request = { ...asked, from, writing: null, serializable: false };
     const page = await client.inspect('Undo', request).catch((error: unknown) => {
-      throw error instanceof EtcdCallError && error.refusal === 'compacted' ? compacted(asked.spans) : error;
+      throw error instanceof EtcdCallError && error.refusal === 'compacted'
+        ? compacted(asked.spans[0]?.[0] ?? 0)
+        : error;
     });
     sum.tallies = withRawTallies(sum.tallies, page.tallies);
     sum.common = page.common === null ? sum.common : commonStart(sum.common, page.common);
@@ -95,8 +133,10 @@ export function withRawTallies(sum: UndoTallies, raw: UndoTallies): UndoTallies 
 }
 
 function titleOf({ target, prefix }: UndoQuestion): string {
-  if (target.kind === 'since')
-    return `Undo the changes of ${prefix === '' ? 'all keys' : prefix} since ${formatZonedTime(target.atUnixMs)}`;
+  if (target.kind === 'since') {
+    const what = `the ${target.onlyDeletions ? 'deletions' : 'changes'} of ${prefix === '' ? 'all keys' : prefix}`;
+    return `Undo ${what}${target.by === '' ? '' : ` by ${target.by}`} since ${formatZonedTime(target.atUnixMs)}`;
+  }
   const { spans } = target;
   const list = spansText(spans.slice(0, TITLED_SPANS)) + (spans.length > TITLED_SPANS ? ' and more' : '');
   return `Undo revision${onlyRevision(spans) === null ? 's' : ''} ${list}${prefix === '' ? '' : ` for ${prefix}`}`;
@@ -120,10 +160,10 @@ function refuseFuture(revision: number, { cluster, now }: { cluster: string; now
   });
 }
 
-function compacted(spans: Spans): FailureError {
+function compacted(revision: number): FailureError {
   return new FailureError({
     kind: 'noSuchRevision',
-    message: `What the keys were before revision ${spans[0]?.[0]} was compacted away.`,
+    message: `What the keys were before revision ${revision} was compacted away.`,
     nextStep: 'Older values are only in backups.',
     remedies: [{ kind: 'readRunbook', runbook: 'keys-deleted' }],
   });

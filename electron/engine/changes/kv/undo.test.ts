@@ -10,6 +10,7 @@ import { EtcdClient } from '../../hosts/etcd/client.ts';
 
 const clusterId = 'c-aaaaaaaa';
 type Store = Awaited<ReturnType<typeof keyHistory>>;
+const since = { kind: 'since', atUnixMs: BEGAN_UNIX_MS + 1000, by: '', onlyDeletions: false } as const;
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -119,7 +120,7 @@ it('takes a prefix back to a time, but takes no lock from its holder', async () 
   store.del('c/deleted');
   store.grant(5n);
   store.put('c/lock/5', '', 5n);
-  const shown = await preview(store, [], { prefix: 'c/', target: { kind: 'since', atUnixMs: BEGAN_UNIX_MS + 1000 } });
+  const shown = await preview(store, [], { prefix: 'c/', target: since });
   const fates = {
     returns: ['c/deleted'],
     changes: ['c/changed'],
@@ -139,6 +140,25 @@ it('takes a prefix back to a time, but takes no lock from its holder', async () 
     other: 'bad',
   });
 });
+
+it.each([{ by: 'cleaner' }, { onlyDeletions: true }])(
+  'takes back only the changes since a time with %o',
+  async (pick) => {
+    const store = await keyHistory();
+    const keys = Array.from({ length: 1200 }, (_, at) => `c/${at}`);
+    for (const key of [...keys, 'c/long-gone']) store.put(key);
+    store.as('cleaner').del('c/long-gone');
+    const before = store.content();
+    store.clock.unixMs += 2000;
+    for (const key of keys) {
+      store.as('cleaner').del(key);
+      store.put('c/7', key);
+    }
+    const { plan } = await preview(store, [], { prefix: 'c/', target: { ...since, ...pick } });
+    await run(store, plan);
+    expect(store.content()).toEqual({ ...before, 'c/7': 'c/1199' });
+  },
+);
 
 describe.each([
   ['after the preview', (write: () => unknown) => void write()],

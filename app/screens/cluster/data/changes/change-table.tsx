@@ -80,8 +80,9 @@ export function ChangeSentence({ change }: { change: ListedChange }) {
   const { stamp } = change;
   return (
     <span className="[overflow-wrap:anywhere]">
-      Revision {formatCount(change.revision)} <b>{changeText(change)}</b>:{' '}
+      Revision {formatCount(change.revision)} <b>{changeText(change)}</b> {!change.isOneKey && '('}
       <span className="font-mono text-xs">{changedKeysText(change).slice(0, 200)}</span>
+      {!change.isOneKey && ')'}
       {stamp && (
         <>
           {' '}

@@ -26,7 +26,8 @@ import { ActivityChart, bucketMsOf } from './activity-chart.tsx';
 import { ChangeSentence, ChangeTable } from './change-table.tsx';
 import { ChangesBar } from './changes-bar.tsx';
 import { filterIn, isFiltered, noFilter, timeText } from './filter.ts';
-import { UndoDialog, type Undoing } from './undo-dialog.tsx';
+import { UndoDialog } from './undo-dialog.tsx';
+import type { Undoing } from './undo-form.tsx';
 
 const PAGE = 100;
 /** Beyond this many pages, the table would make the window slow. */
@@ -67,11 +68,7 @@ export function ChangesView(source: Source) {
   const undo = asKnownBy === null ? (revision: number) => setUndoing({ prefix, spans: [[revision, revision]] }) : null;
   return (
     <>
-      <ChangesBar
-        filter={filterIn(query)}
-        mayUndo={undo !== null}
-        onUndo={() => setUndoing({ prefix, sinceUnixMs: filter.fromUnixMs })}
-      />
+      <ChangesBar filter={filterIn(query)} mayUndo={undo !== null} onUndo={() => setUndoing(filter)} />
       <div className="surface flex min-h-0 flex-1 flex-col overflow-hidden" data-testid="key-changes">
         <SourceNotices {...source} error={list.error} onAgain={readAgain} />
         <NotRecording cluster={cluster} />

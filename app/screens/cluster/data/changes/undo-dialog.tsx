@@ -1,7 +1,6 @@
 /** Takes back some revisions, or all changes of a prefix since a time. It says where it stands when it is stopped. */
 import { useEffect, useRef, useState } from 'react';
 import { type UndoTallies, writtenFates } from '../../../../../cluster-node/contract/key-changes.ts';
-import type { Spans } from '../../../../../cluster-node/contract/revision-spans.ts';
 import {
   keysLeft,
   leftAlone,
@@ -9,27 +8,19 @@ import {
   type UndoPlan,
   type UndoPreview,
   type UndoProgress,
-  type UndoQuestion,
 } from '../../../../../electron/contract/key-undo.ts';
 import type { Failure } from '../../../../../electron/contract/model.ts';
 import { type ChangedCluster, ChangeDialog } from '../../../../actions/change-dialog.tsx';
 import { calls } from '../../../../state/calls.ts';
 import { failureOf } from '../../../../state/failure.ts';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
-import { TextField, useField } from '../../../../ui/field.tsx';
 import { Sentences } from '../../../../ui/sentences.tsx';
 import { plural } from '../../../../words/format.ts';
 import { KeyGroups } from '../key-groups.tsx';
-import { keyProblem } from '../key-problem.ts';
 import { readAgain } from '../read-again.ts';
+import { Difference } from '../versions/difference.tsx';
 import { ChangeSentence } from './change-table.tsx';
-import { timeText, typedTime } from './filter.ts';
-
-/** `sinceUnixMs` null: the operator has yet to type a time. */
-export type Undoing = { readonly prefix: string } & (
-  | { readonly spans: Spans }
-  | { readonly sinceUnixMs: number | null }
-);
+import { type Undoing, useQuestion } from './undo-form.tsx';
 
 interface Ended {
   readonly plan: UndoPlan;
@@ -73,9 +64,9 @@ export function UndoDialog(props: {
       size="lg"
       cluster={cluster}
       onClose={props.onClose}
-      title={form === null ? 'Undo' : 'Undo all changes since a time'}
+      title={form === null ? 'Undo' : 'Undo the changes since a time'}
       verb="Undo"
-      note="These are new writes, and can be undone too. Later writes are kept."
+      note="This makes new writes, and can be undone too. Writes after this preview are kept."
       testId="undo-run"
       asksWhy
       order={question && { clusterId, ...question, seen }}
@@ -88,8 +79,11 @@ export function UndoDialog(props: {
           verb: verbOf(plan, tallies),
           look: tallies.returns.count === plan.total ? 'primary' : 'dangerSolid',
           mayRun: plan.total > 0,
+          confirm: form !== null &&
+            question?.prefix === '' &&
+            plan.total > 0 && { name: cluster.clusterName, that: 'keys of any prefix go back' },
         }),
-        render: (preview) => <Preview preview={preview} />,
+        render: (preview) => <Preview {...{ preview, clusterId }} />,
       }}
       run={(_, { shown, why }) => write(shown.plan, why)}
       progress={<Standing ended={standing} />}
@@ -117,42 +111,6 @@ export function UndoDialog(props: {
   );
 }
 
-/** `form` null: there is nothing to ask. `question` null: a field is missing or wrong. */
-function useQuestion(undoing: Undoing) {
-  const prefix = useField(undoing.prefix);
-  // A time is read once, when it is typed, so that "10m" does not move.
-  const [{ text, time }, setTime] = useState<{ text: string; time: ReturnType<typeof typedTime> | null }>(() => {
-    const since = 'spans' in undoing ? null : undoing.sinceUnixMs;
-    return { text: since === null ? '' : timeText(since), time: since };
-  });
-  const asked = (target: UndoQuestion['target']) => ({ prefix: prefix.value, target });
-  if ('spans' in undoing) return { question: asked({ kind: 'revisions', spans: undoing.spans }), form: null };
-  const problem = keyProblem(prefix.value);
-  const form = (
-    <div className="grid grid-cols-2 gap-3">
-      <TextField
-        label="Keys that start with"
-        placeholder="all keys"
-        className="[&>input]:font-mono"
-        problem={problem}
-        {...prefix}
-      />
-      <TextField
-        label="Back to"
-        placeholder="14:02, or 15m ago"
-        hint={typeof time === 'number' ? timeText(time) : undefined}
-        problem={typeof time === 'number' ? null : time?.message}
-        value={text}
-        onChange={({ target: { value } }) => setTime({ text: value, time: value.trim() ? typedTime(value) : null })}
-      />
-    </div>
-  );
-  return {
-    question: typeof time === 'number' && problem === null ? asked({ kind: 'since', atUnixMs: time }) : null,
-    form,
-  };
-}
-
 function verbOf({ total }: UndoPlan, tallies: UndoTallies): string {
   if (total === 0) return 'Undo';
   return `${tallies.returns.count === total ? 'Bring back' : tallies.goes.count === total ? 'Delete' : 'Write'} ${plural(total, 'key')}`;
@@ -164,7 +122,8 @@ const groups = {
   goes: { title: 'to delete', effect: 'did not exist before' },
 };
 
-function Preview({ preview: { change, tallies, warnings, plan } }: { preview: UndoPreview }) {
+function Preview({ preview, clusterId }: { preview: UndoPreview; clusterId: string }) {
+  const { change, tallies, warnings, plan } = preview;
   const same = tallies.same.count;
   return (
     <>
@@ -174,6 +133,12 @@ function Preview({ preview: { change, tallies, warnings, plan } }: { preview: Un
         </p>
       )}
       <KeyGroups testId="undo-preview" groups={writtenFates.map((fate) => ({ ...groups[fate], ...tallies[fate] }))} />
+      {change?.isOneKey && plan.total > 0 && (
+        <Difference
+          asked={{ clusterId, asKnownBy: null, key: change.prefix, from: change.revision, to: change.revision - 1 }}
+          className="max-h-60"
+        />
+      )}
       {same > 0 && (
         <p className="text-dim">
           {plural(same, 'key')} {same === 1 ? 'is' : 'are'} as before already.
@@ -190,12 +155,14 @@ function Standing({ ended }: { ended: Ended | null }) {
   const isComplete = last?.next === null;
   return (
     <>
-      <progress
-        aria-label="Keys written"
-        className="h-2 w-full accent-accent"
-        max={plan?.total}
-        value={isComplete ? plan?.total : (last?.written ?? 0)}
-      />
+      {!isComplete && (
+        <progress
+          aria-label="Keys written"
+          className="h-2 w-full accent-accent"
+          max={plan?.total}
+          value={last?.written ?? 0}
+        />
+      )}
       {/* The engine's own failures say how far the undo got. */}
       {(failure === null || (failure.kind === 'engine' && last !== null)) && (
         <output data-testid="undo-standing">
