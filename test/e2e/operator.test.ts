@@ -130,6 +130,23 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await expect.poll(() => keys.getByRole('option').count(), { timeout: 30_000 }).toBe(0);
   });
 
+  it('finds who deleted that key, undoes it, and takes the undo back', async () => {
+    const newest = here.at('changes').getByRole('row').nth(1);
+    await here.page.getByText('Changes', { exact: true }).click();
+    await here.shown(newest, /\d\d:\d\d:\d\d\s+deleted\s+config\/limits\s+\S+ in a console at/);
+    expect(await here.axeFinds()).toEqual([]);
+    await newest.getByRole('button').click();
+    await here.shown(here.dialog, /1 to bring back[^]*\+ theirs/);
+    await here.dialog.getByLabel(/^Reason/).fill('by mistake');
+    await here.at('undo-run').click();
+    await here.shown(here.at('undo-standing'), /complete: 1 key brought back/);
+    await here.shown(here.at('changes'), /put\s+config\/limits[^]*by mistake/);
+    await here.button('Take this undo back…').click();
+    await here.button('Delete 1 key').click();
+    await here.shown(here.at('undo-standing'), /complete: 1 key deleted/);
+    await here.button('Done').click();
+  });
+
   it('follows a drill that was saved elsewhere, and keeps what it deletes as a draft', async () => {
     const save = (seconds: number) =>
       first.client.drills.save({ text: `name: mine\nsteps:\n  - wait: ${seconds} s\n`, source: 'it', replace: true });
