@@ -194,6 +194,21 @@ export class Versions {
     return this.keyText(deleted === NO_VERSION ? ref : deleted);
   }
 
+  /** Like `changedKey(ref).startsWith(prefix)`, for millions of versions: it makes no string. */
+  changedKeyStartsWith(ref: VersionRef, prefix: KeyText): boolean {
+    const { bytes, numbers } = this.slabs.of(ref);
+    const at = offsetOf(ref);
+    const isShort = !isLong(numbers, at);
+    const length = isShort ? numbers.getUint16(at + KEY_BYTES, true) : this.keyBytes(ref);
+    // Only a deletion has no key of its own.
+    if (length === 0) return this.changedKeyStartsWith(this.previous(ref), prefix);
+    if (length < prefix.length) return false;
+    const start = at + (isShort ? SHORT_HEAD_BYTES : LONG_HEAD_BYTES);
+    for (let place = 0; place < prefix.length; place++)
+      if (bytes[start + place] !== prefix.charCodeAt(place)) return false;
+    return true;
+  }
+
   value(ref: VersionRef): Uint8Array {
     return this.#part(ref, this.keyBytes(ref), this.valueBytes(ref));
   }

@@ -19,6 +19,7 @@ import { partsAt } from '../fixtures/fake-engine/keys.ts';
 import { leaderOf, startSynodCluster } from './node/clusters.ts';
 import { median } from './node/figures.ts';
 import { LoadClient } from './node/load-client.ts';
+import { cpuMsOf } from './node/process-usage.ts';
 import { parseCount } from './node/suite.ts';
 
 const MOST_MS = 1000;
@@ -32,7 +33,9 @@ export async function benchHistory(args: readonly string[]): Promise<void> {
   const count = (name: keyof typeof values) => parseCount(name, values[name]);
   await using ending = new AsyncDisposableStack();
   const cluster = ending.adopt(await startSynodCluster(1, { isRecording: true }), (one) => one.close());
-  const { clientPort } = await leaderOf(cluster);
+  const node = await leaderOf(cluster);
+  const { clientPort } = node;
+  const each = { pid: await node.pid(), rounds: count('rounds') };
   const client = ending.adopt(new EtcdClient({ endpoint: `http://127.0.0.1:${clientPort}`, tls: null }), (one) =>
     one.close(),
   );
@@ -56,11 +59,14 @@ export async function benchHistory(args: readonly string[]): Promise<void> {
   };
   for (const [name, filter] of Object.entries(filters)) {
     const page = () => listChanges(parts.nodesFor, { ...any, ...filter, upTo: null, limit: 100 });
-    if ((await timed(`first page, ${name}`, page, count('rounds'))) > MOST_MS) process.exitCode = 1;
+    if ((await timed(`first page, ${name}`, page, each)) > MOST_MS) process.exitCode = 1;
   }
-  await timed('the chart', () => activityOf(parts.nodesFor, { ...any, bucketMs: 1000 }), count('rounds'));
+  await timed('the chart', () => activityOf(parts.nodesFor, { ...any, bucketMs: 1000 }), each);
   const { header, deleted } = await client.deleteRange(rangeOfPrefix(Buffer.from('bench/')));
-  await timed(`an undo of ${deleted} keys, with its preview`, () => undo(parts, Number(header?.revision)), 1);
+  await timed(`an undo of ${deleted} keys, with its preview`, () => undo(parts, Number(header?.revision)), {
+    ...each,
+    rounds: 1,
+  });
 }
 
 async function undo(parts: DataParts, revision: number): Promise<void> {
@@ -70,14 +76,16 @@ async function undo(parts: DataParts, revision: number): Promise<void> {
     if (done.next === null && done.tallies.returns.count !== plan.total) throw new Error(done.outcome);
 }
 
-/** Prints the median in milliseconds, and returns it. */
-async function timed(name: string, work: () => Promise<unknown>, rounds: number): Promise<number> {
-  const times: number[] = [];
+/** Prints the median in milliseconds, and returns it. On a busy machine, the node's CPU time says more. */
+async function timed(name: string, work: () => Promise<unknown>, { pid, rounds }: Record<'pid' | 'rounds', number>) {
+  const [times, cpuTimes]: [number[], number[]] = [[], []];
   while (times.length < rounds) {
-    const beganAtMs = performance.now();
+    const [beganAtMs, cpuMs] = [performance.now(), cpuMsOf(pid)];
     await work();
     times.push(performance.now() - beganAtMs);
+    cpuTimes.push(cpuMsOf(pid) - cpuMs);
   }
-  process.stdout.write(`${median(times).toFixed(0).padStart(7)} ms  ${name}\n`);
+  const shown = (all: number[]) => `${median(all).toFixed(0).padStart(6)} ms`;
+  process.stdout.write(`${shown(times)}, ${shown(cpuTimes)} of the node's CPU: ${name}\n`);
   return median(times);
 }

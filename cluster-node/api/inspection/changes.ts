@@ -4,7 +4,7 @@ import { type Bucket, type ChangeFilter, commonStart, type ListedChange } from '
 import { type AuthorText, authorIn, authorName } from '../../contract/stamp.ts';
 import type { KeyText } from '../../machine/ordered-map.ts';
 import { STEP, type Steps } from '../../machine/steps.ts';
-import type { VersionRef, Versions } from '../../machine/versions.ts';
+import type { VersionRef } from '../../machine/versions.ts';
 import { type Port, ROW_BYTES } from './keys.ts';
 import { stampOf } from './stamps.ts';
 
@@ -77,7 +77,8 @@ function* walk(port: Port, request: Request & { withKeys: boolean }, take: (summ
     let from = Math.max(oldestOf(port), upTo - STEP + 1);
     while (from < upTo && machine.history.byRevision.count(from, upTo, STEP) > STEP)
       from = Math.ceil((from + upTo) / 2);
-    const isWanted = stamps.within(from, upTo);
+    const byStamp = stamps.within(from, upTo);
+    const isWanted = request.onlyDeletions && byStamp && !mayHaveDeletion(port, from, upTo) ? null : byStamp;
     const summaries: Summary[] = [];
     // Only a single revision has more changes than one step takes.
     for (let skip = 0; isWanted && summarize(port, { ...request, from, upTo, skip, isWanted }, summaries); ) {
@@ -111,13 +112,10 @@ function summarize({ machine }: Port, part: Part, summaries: Summary[]): boolean
   let left = STEP;
   const look = (ref: VersionRef, revision: number) => {
     if (left-- === 0) return false;
-    if (!isWanted(revision)) return true;
-    const isDeletion = versions.isDeletion(ref);
-    // A deletion after the last compaction has its key in the version before it.
-    if (prefix !== '' && !startsWith(versions, isDeletion ? versions.previous(ref) : ref, prefix)) return true;
+    if ((prefix !== '' && !versions.changedKeyStartsWith(ref, prefix)) || !isWanted(revision)) return true;
     let summary = summaries.at(-1);
     if (summary?.revision !== revision) summaries.push((summary = { revision, puts: 0, deletes: 0, common: null }));
-    if (isDeletion) summary.deletes++;
+    if (versions.isDeletion(ref)) summary.deletes++;
     else summary.puts++;
     if (withKeys) summary.common = commonStart(summary.common, versions.changedKey(ref));
     return true;
@@ -126,13 +124,12 @@ function summarize({ machine }: Port, part: Part, summaries: Summary[]): boolean
   return left < 0;
 }
 
-/** Makes no string of the key. */
-function startsWith(versions: Versions, pair: VersionRef, prefix: KeyText): boolean {
-  if (versions.keyBytes(pair) < prefix.length) return false;
-  const { bytes } = versions.slabs.of(pair);
-  const offset = versions.keyOffset(pair);
-  for (let at = 0; at < prefix.length; at++) if (bytes[offset + at] !== prefix.charCodeAt(at)) return false;
-  return true;
+/** False only if it is certain after one step. */
+function mayHaveDeletion({ machine }: Port, from: number, upTo: number): boolean {
+  const { versions, byRevision } = machine.history;
+  let [left, mayHave] = [STEP, false];
+  byRevision.forEach(from, upTo, (ref) => !(mayHave = left-- === 0 || versions.isDeletion(ref)));
+  return mayHave;
 }
 
 /** Applies the filter's period and author to revisions, which must come in descending order. */
