@@ -191,6 +191,11 @@ function numberAt(bytes: Uint8Array, start: number, end: number): number {
   return value;
 }
 
+/** The time of a command, without decoding the rest. null: it has no stamp. */
+export function stampTimeOf(bytes: Uint8Array): number | null {
+  return bytes[0] === STAMPED_VERSION ? numberAt(bytes, ENVELOPE_BYTES, ENVELOPE_BYTES + TIME_BYTES) : null;
+}
+
 /** Inverse of `encodeCommand`; the result shares the memory of `bytes`. Throws CommandFormatError. */
 export function decodeCommand(bytes: Uint8Array): Command {
   if (bytes.length < ENVELOPE_BYTES || (bytes[0] !== FORMAT_VERSION && bytes[0] !== STAMPED_VERSION))

@@ -39,8 +39,7 @@ async function execute(
 ): Promise<undefined> {
   const reader = new PieceReader(piece);
   for await (const chunk of bytes) {
-    for (const { slot, value } of reader.add(chunk))
-      if (slot > machine.appliedUpTo) stop.apply(slot, value, piece.untilUnixMs);
+    for (const { slot, value } of reader.add(chunk)) if (slot > machine.appliedUpTo) stop.apply(slot, value, piece);
     while (machine.sweep(SWEPT_AT_ONCE));
     onProgress(machine.appliedUpTo);
   }

@@ -4,8 +4,9 @@
  */
 import type { Slot } from '../../contract/ballot.ts';
 import { isConfigurationValue } from '../../contract/configuration.ts';
+import type { Piece } from '../../contract/pieces.ts';
 import type { RestoreTarget } from '../../contract/replay.ts';
-import { type Command, decodeCommand, encodeCommand } from '../../machine/command.ts';
+import { type Command, decodeCommand, encodeCommand, stampTimeOf } from '../../machine/command.ts';
 import type { LeaseEnd } from '../../machine/lease-request.ts';
 import { KeyValueMachine } from '../../machine/machine.ts';
 import type { MachineSnapshot } from '../../machine/snapshot-view.ts';
@@ -35,13 +36,13 @@ export class Stop {
     if (this.isFound) this.#kept = stateOf(machine);
   }
 
-  /** `untilUnixMs`: that of the entry's piece. */
-  apply(slot: Slot, value: Uint8Array, untilUnixMs: number): void {
+  apply(slot: Slot, value: Uint8Array, { revision, untilUnixMs }: Piece): void {
     const target = this.#target;
-    const isPlain = this.isFound || target.kind === 'latest' || value.length === 0 || isConfigurationValue(value);
-    if (isPlain) this.#machine.apply(slot, value);
-    else if (target.kind === 'revision') this.#towardsRevision(slot, value, target.revision);
-    else this.#towardsTime(slot, value, { atUnixMs: target.atUnixMs, untilUnixMs });
+    const isNear = !this.isFound && value.length > 0 && !isConfigurationValue(value);
+    if (isNear && target.kind === 'time') this.#towardsTime(slot, value, { atUnixMs: target.atUnixMs, untilUnixMs });
+    else if (isNear && target.kind === 'revision' && target.revision <= revision)
+      this.#towardsRevision(slot, value, target.revision);
+    else this.#machine.apply(slot, value);
   }
 
   /** Call it once, after the last entry. */
@@ -70,15 +71,15 @@ export class Stop {
   /** Each node stamps its own commands, so one that makes no revision may be later than a revision after it. */
   #towardsTime(slot: Slot, value: Uint8Array, { atUnixMs, untilUnixMs }: { atUnixMs: number; untilUnixMs: number }) {
     const machine = this.#machine;
-    const { stamp } = decodeCommand(value);
+    const stampedAt = stampTimeOf(value);
     const { revision } = machine;
-    if (stamp !== undefined && stamp.atUnixMs > atUnixMs) this.#kept ??= stateOf(machine);
-    else if (stamp !== undefined) this.unsureAfter = null;
+    if (stampedAt !== null && stampedAt > atUnixMs) this.#kept ??= stateOf(machine);
+    else if (stampedAt !== null) this.unsureAfter = null;
     machine.apply(slot, value);
     if (machine.revision === revision) return;
     if (this.#kept === null) {
-      if (stamp === undefined && untilUnixMs > atUnixMs) this.unsureAfter ??= revision;
-    } else if (stamp === undefined || machine.stamps.lastUnixMs > atUnixMs) this.isFound = true;
+      if (stampedAt === null && untilUnixMs > atUnixMs) this.unsureAfter ??= revision;
+    } else if (stampedAt === null || machine.stamps.lastUnixMs > atUnixMs) this.isFound = true;
     else {
       this.#kept.view.close();
       this.#kept = null;
