@@ -1,5 +1,9 @@
 /** The options of a restore to a moment, and the replay that makes a backup of it. */
+import { statSync } from 'node:fs';
+import { basename } from 'node:path';
+import { readBackupName } from '../../cluster-node/contract/backups.ts';
 import type { RestoreTarget } from '../../cluster-node/contract/replay.ts';
+import { nameSchema } from '../contract/model.ts';
 import { type ReplayedBackup, type ReplayRequest, replayedIn } from '../contract/restore.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import type { OtherOptions } from './again.ts';
@@ -31,10 +35,24 @@ export function targetOf({ at, revision }: MomentValues): RestoreTarget | null {
   return { kind: 'time', atUnixMs };
 }
 
-/** Options that mean the same moment later, when "10m" and "latest" do not. */
-export function pinnedTo(target: RestoreTarget, { manifest }: ReplayedBackup): OtherOptions {
-  if (target.kind === 'time') return { '--at': new Date(manifest.createdAtUnixMs).toISOString() };
-  return { '--at': null, '--revision': String(manifest.revision) };
+/** Options that mean the same time later, when "10m" does not. */
+export function pinnedTo({ kind }: RestoreTarget, { manifest }: ReplayedBackup): OtherOptions {
+  return kind === 'time' ? { '--at': new Date(manifest.createdAtUnixMs).toISOString() } : {};
+}
+
+/** A bare word that is no folder here names a cluster. Throws UsageError. */
+export function sourceOf(
+  place: string | undefined,
+  { cluster }: MomentValues,
+): Pick<ReplayRequest, 'from' | 'cluster'> {
+  if (place === undefined) return { cluster };
+  const here = statSync(place, { throwIfNoEntry: false });
+  if (here === undefined && cluster === undefined && nameSchema.safeParse(place).success) return { cluster: place };
+  if (here?.isFile() && readBackupName(basename(place)) === null)
+    throw new UsageError(
+      `${place} holds one moment only. For --at and --revision, give the backups' store or leave it out`,
+    );
+  return { cluster, from: locationOf(place) };
 }
 
 /** `place`: the store as it was typed. Ctrl-C lets the engine delete what it has decrypted. */
@@ -46,8 +64,7 @@ export async function replayMoment(
   const request: ReplayRequest = {
     ...wanted,
     typed: given.at,
-    cluster: given.cluster,
-    from: place === undefined ? undefined : locationOf(place),
+    ...sourceOf(place, given),
     identity: given.identity === undefined ? undefined : await readSecretFile(given.identity, '--identity'),
     login: await s3LoginOf(given),
   };

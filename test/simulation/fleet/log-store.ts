@@ -21,7 +21,7 @@ export class LogStore {
   readonly pieces: string[] = [];
   readonly #world: World;
   readonly #host: SimulatedHost;
-  /** By generation. */
+  /** The last slot of each generation that was sent. */
   readonly #sentUpTo = new Map<string, number>();
   #isClosed = false;
 

@@ -6,6 +6,7 @@ import { planChange } from '../runner/admission.ts';
 import { refuseConflict } from '../runner/conflicts.ts';
 import { beginChange } from '../runner/runner.ts';
 import { setAsideDeletion } from './delete-set-aside.ts';
+import { noteRun } from './moment/begun.ts';
 import type { Moments } from './moment/moments.ts';
 import { previewOf, restore } from './restore.ts';
 import { findSetAside } from './set-aside-data.ts';
@@ -19,10 +20,13 @@ export function restoreHandlers(parts: ProvisioningParts, moments: Moments) {
       const order = { ...input, isPreview: true } as const;
       return previewOf(order, (await planChange(parts, restore, { order })).facts);
     }),
-    run: os.run.handler(({ input: { confirmName, why, ...order } }) => {
+    run: os.run.handler(async ({ input: { confirmName, why, ...order } }) => {
       // A running change would otherwise be reported by its traces, such as data that is not set aside yet.
       refuseConflict(parts.operations, { cluster: parts.store.cluster(order.clusterId) });
-      return beginChange(parts, restore, { order, confirmName, why, consent: order.consent });
+      const operation = await beginChange(parts, restore, { order, confirmName, why, consent: order.consent });
+      const name = (order.source.kind === 'backup' && order.source.name) || '';
+      noteRun(parts, order.clusterId, { name, operationId: operation.operationId });
+      return operation;
     }),
     setAside: os.setAside.handler(({ input }) => findSetAside(parts, parts.store.cluster(input.clusterId))),
     deleteSetAside: os.deleteSetAside.handler(({ input: { confirmName, why, ...order } }) => {

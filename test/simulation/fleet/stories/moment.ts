@@ -78,6 +78,19 @@ describe('a restore to a moment', () => {
       expect([await stage.get(2, 'k'), (await ann.whole()).generationNumber]).toEqual(['2', 2]);
     });
 
+  story(
+    'keeps its moment if it was killed before it stopped a node, but not after it has succeeded',
+    async (ann, stage) => {
+      const { replay, restore, revisionOf } = await record(stage);
+      await ann.killedAt('Upload', restore(ann, ago(50_000)));
+      await sleep(20_000);
+      expect((await replay(ann, ago(50_001))).manifest.revision).toBeGreaterThan(revisionOf(1));
+      await ann.done(restore(ann, ago(50_000)));
+      expect(await stage.get(2, 'k')).toBe('1');
+      expect((await replay(ann, ago(50_000))).manifest.revision).toBeGreaterThan(revisionOf(1));
+    },
+  );
+
   story('is continued by the revision that the status names, and not by another', async (ann, stage) => {
     const { restore, revisionOf } = await record(stage);
     await ann.killedAt('Begin the generation', restore(ann, ago(30_000)));

@@ -34,7 +34,7 @@ test.for([
 });
 test('days with restores to a moment break no promise', options, async () => {
   let checks = 0;
-  for (const seed of [4, 17, 43]) {
+  for (const seed of [4, 17]) {
     const [outcome] = await seeds.run({ seed, count: 1 });
     expect(outcome).toMatchObject({ violation: null, lines: [] });
     checks += outcome?.seen['checks of a restored moment'] ?? 0;

@@ -19,15 +19,29 @@ const noteSchema = z.object({
   cluster: z.string().optional(),
   manifest: backupManifestSchema,
 });
+type Note = z.infer<typeof noteSchema>;
 const NOTES = { kind: 'replay', schema: noteSchema, limit: 200 };
 const KEPT_NOTES = 100;
 
-type Parts = Pick<ClusterContext, 'store' | 'seeds'>;
+/** A cluster's last restore in place, by the name of its source. */
+const RUNS = { kind: 'restoreRun', schema: z.object({ name: z.string(), operationId: z.string() }) };
+/** A restore that ended before it stopped a node is not unfinished. Its words keep their meaning for this long. */
+const REPEATED_WITHIN_MS = 3_600_000;
 
-export interface Begun extends Pick<z.infer<typeof noteSchema>, 'target' | 'manifest'> {
-  readonly seedPath: string;
-  /** The hosts have their data, so the seed may be gone. */
-  readonly isOnHosts: boolean;
+type Parts = Pick<ClusterContext, 'store' | 'seeds' | 'clock'>;
+
+export interface Begun extends Pick<Note, 'target' | 'manifest'> {
+  /** null: the restore has stored no order, and its data must be made again. */
+  readonly seed: {
+    readonly path: string;
+    /** The hosts have their data, so the file may be gone. */
+    readonly isOnHosts: boolean;
+  } | null;
+}
+
+/** Stands in a restore's order where a backup has its location. */
+export function sourceNameOf({ revision, clusterId }: BackupManifest): string {
+  return `revision ${revision} of ${clusterId}`;
 }
 
 export function noteReplay({ store }: Parts, request: ReplayRequest, manifest: BackupManifest): void {
@@ -37,33 +51,47 @@ export function noteReplay({ store }: Parts, request: ReplayRequest, manifest: B
   for (const old of store.findDocuments(NOTES, () => true).slice(KEPT_NOTES)) store.removeDocument(NOTES.kind, old.key);
 }
 
+export function noteRun({ store }: Parts, clusterId: string, run: z.infer<typeof RUNS.schema>): void {
+  store.putDocument(RUNS.kind, clusterId, run);
+}
+
 /** null: the request continues nothing. */
 export function begunBy(parts: Parts, request: ReplayRequest): Begun | null {
   const cluster = parts.store.listClusters().find(({ name }) => name === request.into);
-  const unfinished = cluster && unfinishedSeed(parts, cluster);
-  if (!unfinished) return null;
-  const { sha256, ...seed } = unfinished;
-  const isMeant = ({ target, typed, from, cluster: of, manifest }: z.infer<typeof noteSchema>) => {
-    const isSameMoment =
-      (typed !== undefined && typed === request.typed) ||
-      [target, { kind: 'revision', revision: manifest.revision }].some((one) => isDeepStrictEqual(one, request.target));
-    const isSamePlace = [undefined, from, manifest.replayed?.from].includes(request.from);
-    const isSameCluster = [undefined, of, manifest.clusterName, manifest.clusterId].includes(request.cluster);
-    return manifest.snapshotSha256 === sha256 && isSameMoment && isSamePlace && isSameCluster;
-  };
-  const [found] = parts.store.findDocuments(NOTES, isMeant);
-  return found === undefined ? null : { target: found.target, manifest: found.manifest, ...seed };
+  if (cluster === undefined) return null;
+  const seed = unfinishedSeed(parts, cluster);
+  const name = seed === null ? cutShort(parts, cluster) : null;
+  const [found] = parts.store.findDocuments(NOTES, (note) => {
+    const { manifest, typed } = note;
+    const isSameText = typed !== undefined && typed === request.typed;
+    if (seed === null) return sourceNameOf(manifest) === name && isSameText && isSameSource(note, request);
+    const targets = [note.target, { kind: 'revision', revision: manifest.revision }];
+    const isSameMoment = isSameText || targets.some((one) => isDeepStrictEqual(one, request.target));
+    return manifest.snapshotSha256 === seed.sha256 && isSameMoment && isSameSource(note, request);
+  });
+  return found === undefined ? null : { target: found.target, manifest: found.manifest, seed };
+}
+
+function isSameSource({ from, cluster, manifest }: Note, request: ReplayRequest): boolean {
+  const isSamePlace = [undefined, from, manifest.replayed?.from].includes(request.from);
+  return isSamePlace && [undefined, cluster, manifest.clusterName, manifest.clusterId].includes(request.cluster);
 }
 
 function unfinishedSeed({ seeds }: Parts, cluster: StoredCluster) {
   const { clusterId, order, lifecycle, generation } = cluster;
   const { command, stage } = unfinishedReseed(cluster) ?? {};
   if (order && command?.kind === 'restore' && order.abandon === undefined) {
-    const seedPath = seeds.pathOf(clusterId, order.generation.number);
-    return { sha256: command.sha256, seedPath, isOnHosts: stage !== 'stopping' };
+    const path = seeds.pathOf(clusterId, order.generation.number);
+    return { sha256: command.sha256, path, isOnHosts: stage !== 'stopping' };
   }
   const seed = generation === undefined && lifecycle === 'incomplete' ? seeds.of(cluster) : null;
-  return seed?.isPlanted === false
-    ? { sha256: seed.sha256, seedPath: seeds.pathOf(clusterId), isOnHosts: false }
-    : null;
+  return seed?.isPlanted === false ? { sha256: seed.sha256, path: seeds.pathOf(clusterId), isOnHosts: false } : null;
+}
+
+/** The name of the source of a restore that has just failed or was interrupted. null: there is none. */
+function cutShort({ store, clock }: Parts, { clusterId }: StoredCluster): string | null {
+  const run = store.getDocument(RUNS.kind, clusterId, RUNS.schema);
+  const operation = run && store.getOperation(run.operationId);
+  if (!operation || operation.state === 'succeeded') return null;
+  return clock() - operation.startedAtUnixMs < REPEATED_WITHIN_MS ? run.name : null;
 }

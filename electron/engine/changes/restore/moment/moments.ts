@@ -10,7 +10,7 @@ import { failsToWrite } from '../../backup/backup-place.ts';
 import type { Fetched } from '../../backup/fetched.ts';
 import type { ScheduledParts } from '../../backup/scheduled.ts';
 import type { ClusterContext } from '../../install/host/context.ts';
-import { begunBy, noteReplay } from './begun.ts';
+import { begunBy, noteReplay, sourceNameOf } from './begun.ts';
 import type { Progress, Work } from './fetch.ts';
 import { findStored } from './find-store.ts';
 import { type Description, reach } from './reach.ts';
@@ -18,6 +18,8 @@ import { type Description, reach } from './reach.ts';
 const TOLD_EVERY_MS = 250;
 /** Whoever looks for the right moment tries many, and each is as large as the data. */
 const KEPT_RESULTS = 3;
+const KEEPS_MOMENT =
+  'The last restore was given the same time and did not finish, so this is its moment. For another, write the time differently.';
 
 export type MomentParts = ScheduledParts & Pick<ClusterContext, 'seeds'> & { readonly fetched: Fetched };
 
@@ -51,16 +53,17 @@ export class Moments {
     const parts = this.#parts;
     const path = join(work.folder, 'moment.backup');
     const begun = begunBy(parts, request);
-    if (begun !== null && existsSync(begun.seedPath))
-      return this.#keep(path, await writeBackup({ snapshot: begun.seedPath, path }, begun.manifest, work));
+    if (begun?.seed && existsSync(begun.seed.path))
+      return this.#keep(path, await writeBackup({ snapshot: begun.seed.path, path }, begun.manifest, work));
     // Such a restore is known by its name, and reads no file.
-    if (begun?.isOnHosts) return this.#keep(path, begun.manifest);
+    if (begun?.seed?.isOnHosts) return this.#keep(path, begun.manifest);
     const { target } = begun ?? request;
     const [folder, snapshot] = [join(work.folder, 'work'), join(work.folder, 'snapshot')];
     const stored = await findStored(parts, { ...request, target });
     await mkdir(folder, { mode: 0o700 });
     const description = await reach(stored, { resources: parts.resources, target, to: snapshot }, { ...work, folder });
     await rm(folder, { recursive: true });
+    if (begun !== null && target.kind === 'time') description.replayed?.doubts.push(KEEPS_MOMENT);
     const manifest = await writeBackup({ snapshot, path }, description, work);
     await rm(snapshot);
     noteReplay(parts, { ...request, target }, manifest);
@@ -72,7 +75,7 @@ export class Moments {
     // Windows refuses while a restore reads the file, which then goes after its hour.
     for (const old of this.#results.splice(KEPT_RESULTS))
       await rm(old, { recursive: true, force: true }).catch(() => undefined);
-    return { path, name: `revision ${manifest.revision} of ${manifest.clusterId}`, manifest };
+    return { path, name: sourceNameOf(manifest), manifest };
   }
 }
 

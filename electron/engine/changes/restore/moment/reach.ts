@@ -39,7 +39,7 @@ export async function reach(all: Stored, order: Order, work: Work): Promise<Desc
   const { target } = order;
   const wanted = { clusterName: all.clusterName, target };
   const leftOut = new Set<File>();
-  /** By name, because each host may show the same file. */
+  /** The keys are names, because each host may show the same file. */
   const flaws = new Map<string, Flaw>();
   const unread = new Set<string>();
   // A bad piece must not make a large backup cross a thin line again.

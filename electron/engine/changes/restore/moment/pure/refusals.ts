@@ -20,7 +20,10 @@ const NAMED_AT_MOST = 3;
 
 const causes: Readonly<Record<NoRoute['kind'], readonly [cause: string, advice?: string]>> = {
   beforeFirst: ['the store has no backup from before it'],
-  afterLast: ['the log in the store ends before it', 'The log of a running cluster arrives within a minute.'],
+  afterLast: [
+    'the log in the store ends before it',
+    'The writes of a running cluster arrive within a minute, so it may have had none since.',
+  ],
   logMissing: ['a part of the log before it is missing in the store'],
   newGeneration: ['it lies after the end of one generation, and before the first backup of the next'],
   noLog: ['the store has its backups, but no log', 'The log follows them only while changes are recorded.'],

@@ -50,6 +50,8 @@ test.for<[RestoreTarget, unknown[]]>([
   [revision(10), ['backup at 1']],
   [revision(20), ['backup at 1', 20]],
   [revision(21), ['backup at 1', 20, 30]],
+  [revision(25), ['backup at 1', 20, 30]],
+  [revision(60), ['backup at 6']],
   [revision(35), ['backup at 2.5', 30, 40]],
   [revision(1031), ['backup at 10', 40]],
   [time(1.5), ['backup at 1', 20]],

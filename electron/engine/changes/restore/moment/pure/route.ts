@@ -81,20 +81,33 @@ export function routeTo<B extends Note, P extends Piece>(
 ): Route<B, P> | NoRoute {
   const marks = generationAt(target, all);
   const end = target.kind === 'latest' ? marks.at(-1) : marks.find((mark) => compared(mark, target) >= 0);
-  const backup = end && baseOf(target, end.generationId, usable);
-  if (end === undefined || backup === undefined) return noRoute(target, { all, usable });
-  const row = piecesAfter(backup, usable.pieces);
+  if (end === undefined) return noRoute(target, { all, usable });
+  // A backup of the very revision may be hours later, and have other users, roles and leases.
+  const before = target.kind === 'revision' ? { ...target, revision: target.revision - 1 } : target;
+  for (const backup of new Set([before, target].map((upTo) => baseOf(upTo, end.generationId, usable)))) {
+    const pieces = backup && piecesTo({ target, end }, backup, usable.pieces);
+    if (pieces) return { kind: 'route', backup, pieces, end };
+  }
+  return noRoute(target, { all, usable });
+}
+
+/** null: they do not reach the target. */
+function piecesTo<P extends Piece>(
+  { target, end }: { target: RestoreTarget; end: Mark },
+  backup: Note,
+  pieces: readonly P[],
+): P[] | null {
+  const row = piecesAfter(backup, pieces);
   const start = markOfBackup(backup);
-  // Several pieces may have the entry that makes a revision.
   const isEnough = (mark: Mark) => (target.kind === 'revision' ? compared(mark, target) >= 0 : mark.slot >= end.slot);
   const steps = [start, ...row.map(markOfPiece)];
   const needed = steps.findIndex(isEnough);
-  if (needed === -1) return noRoute(target, { all, usable });
+  if (needed === -1) return null;
   const settledAt = target.kind === 'time' ? target.atUnixMs + IN_FLIGHT_MS : 0;
   const settled = steps.findIndex((mark, at) => at >= needed && mark.atUnixMs >= settledAt);
   // An idle cluster sends many pieces without news.
   const hasNews = (piece: Piece, at: number) => piece.lastSlot > (steps[at]?.slot ?? 0);
-  return { kind: 'route', backup, pieces: row.slice(0, settled === -1 ? undefined : settled).filter(hasNews), end };
+  return row.slice(0, settled === -1 ? undefined : settled).filter(hasNews);
 }
 
 /** No older backup gets further, because it needs the same pieces and more. */
