@@ -57,6 +57,11 @@ export function formatDateTime(unixMs: number): string {
   return `${formatDate(unixMs)} ${formatClock(unixMs).slice(0, 5)}`;
 }
 
+/** With seconds, "2026-11-26 14:21:53". */
+export function formatMoment(unixMs: number): string {
+  return `${formatDate(unixMs)} ${formatClock(unixMs)}`;
+}
+
 /** "2026-11-26". */
 export function formatDate(unixMs: number): string {
   return inChosenZone(unixMs).slice(0, 10);

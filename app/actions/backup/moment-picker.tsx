@@ -6,17 +6,16 @@ import { engineNow } from '../../state/clock.ts';
 import { failureOf } from '../../state/failure.ts';
 import { Busy } from '../../ui/busy.tsx';
 import { Button } from '../../ui/button.tsx';
+import { cn } from '../../ui/class-names.ts';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { SelectField, TextField } from '../../ui/field.tsx';
 import { Segmented } from '../../ui/segmented.tsx';
-import { formatClock, formatCount, formatDate } from '../../words/format.ts';
+import { formatClock, formatCount, formatDate, formatMoment } from '../../words/format.ts';
 import { Line } from './folder-view.tsx';
 import { IdentityField, PlaceFields } from './place-fields.tsx';
 import { type MomentSource, OTHER_PLACE, targetIn } from './use-moment.ts';
 
 export type RestoreKind = 'backup' | 'moment';
-
-export const formatMoment = (unixMs: number) => `${formatDate(unixMs)} ${formatClock(unixMs)}`;
 
 export function KindSwitch({ value, onChange }: { value: RestoreKind; onChange: (kind: RestoreKind) => void }) {
   const options = [
@@ -44,7 +43,11 @@ export function MomentPicker({ source }: { source: MomentSource }) {
             Stop
           </Button>
         </div>
-        <progress aria-label="Replay" className="h-2 w-full accent-accent" value={progress?.fraction ?? 0} />
+        <progress
+          aria-label="Replay"
+          className={cn('h-2 w-full accent-accent', !progress?.fraction && 'invisible')}
+          value={progress?.fraction ?? 0}
+        />
       </div>
     );
   return (
@@ -165,6 +168,9 @@ function TargetForm({ source }: { source: MomentSource }) {
   );
 }
 
+/** With the fields for S3, the form fills the dialog. */
+const scrollTo = (element: HTMLElement | null) => void element?.scrollIntoView({ block: 'nearest' });
+
 function Refusal({ source }: { source: MomentSource }) {
   const { error } = source.replay;
   if (error === null) return null;
@@ -174,7 +180,7 @@ function Refusal({ source }: { source: MomentSource }) {
     source.begin({ kind: 'revision', revision });
   };
   return (
-    <>
+    <div ref={scrollTo} className="grid gap-3">
       <FailureNote failure={error} />
       {revisions.length > 0 && (
         <div className="flex gap-2">
@@ -185,7 +191,7 @@ function Refusal({ source }: { source: MomentSource }) {
           ))}
         </div>
       )}
-    </>
+    </div>
   );
 }
 

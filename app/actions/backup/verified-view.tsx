@@ -6,8 +6,7 @@ import type { BackupContent } from '../../../electron/contract/backup.ts';
 import { calls } from '../../state/calls.ts';
 import { Busy } from '../../ui/busy.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
-import { formatCount, formatDateTime, plural } from '../../words/format.ts';
-import { formatMoment } from './moment-picker.tsx';
+import { formatCount, formatDateTime, formatMoment, plural } from '../../words/format.ts';
 
 /** `path` null: no file is selected. */
 export function useVerified(path: string | null): UseQueryResult<BackupContent> {

@@ -50,7 +50,7 @@ export function BackupsTab({ cluster }: { cluster: ClusterView }) {
               title="Restore a moment"
               verb="Restore"
               danger
-              said="The same with the data of any time or revision that the log in the store reaches."
+              said="Replaces the data with that of any time or revision that the log in the store reaches."
               testId="backup-restore-moment"
               onClick={() => setMomentOpen(true)}
             />

@@ -15,7 +15,7 @@ import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { Unknown } from '../../../ui/figures.tsx';
 import { Table } from '../../../ui/table.tsx';
-import { formatClock, formatCount, formatDate } from '../../../words/format.ts';
+import { formatCount, formatMoment } from '../../../words/format.ts';
 import { useScheduled } from './use-backups.ts';
 
 export function PeriodsCard({ cluster }: { cluster: ClusterView }) {
@@ -77,4 +77,4 @@ function Periods({ periods, gaps }: Restorable) {
   );
 }
 
-const timeOf = ({ atUnixMs }: Moment) => `${formatDate(atUnixMs)} ${formatClock(atUnixMs)}`;
+const timeOf = ({ atUnixMs }: Moment) => formatMoment(atUnixMs);
