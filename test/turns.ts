@@ -18,6 +18,7 @@ export const CORES = Math.min(availableParallelism(), 4);
 /** These work at a low priority, or mostly wait and have at most a few nodes. */
 const WITHOUT_TURN = [
   'demo/installed',
+  'demo/restore-moment',
   'clients/patroni',
   'released/released',
   'run/test-run',

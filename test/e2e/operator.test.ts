@@ -2,8 +2,8 @@
  * A cluster's whole life by clicking, on hosts that are the operator's own: planned and agreed to, keys in it, a plan that went stale, other
  * timeouts, a rolling restart, a backup restored into a new cluster, keys and the cluster itself to a second console, and taken off its hosts with proof.
  */
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { EngineResources } from '../../electron/engine/engine.ts';
@@ -11,6 +11,7 @@ import { EtcdClient } from '../../electron/engine/hosts/etcd/client.ts';
 import { isBuilt } from '../demo/synod.ts';
 import { buildResources, withSmallRuntime } from '../engine/engine-under-test.ts';
 import { type Console, Consoles } from '../engine/two-consoles.ts';
+import { RecordedLog } from '../fixtures/recorded-log.ts';
 import { hasChromium, launchBrowser } from './browser.ts';
 import { ConsoleInBrowser } from './consoles-in-browser.ts';
 
@@ -205,6 +206,29 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.closeDialog();
     await here.shown(here.at('audit-card'), /Restart orders/);
     expect(await here.axeFinds()).toEqual([]);
+  });
+
+  it('refuses a moment that a store does not reach, and previews the last good one', async () => {
+    const store = join(consoles.dist, 'store');
+    const log = new RecordedLog();
+    const files = log.backup(Date.now() - 120_000);
+    log.put({ key: 'recorded' }, Date.now() - 90_000);
+    for (const { name, bytes } of [...files, log.piece(Date.now() - 60_000)]) {
+      mkdirSync(dirname(join(store, name)), { recursive: true });
+      writeFileSync(join(store, name), bytes);
+    }
+    await here.page.getByRole('link', { name: 'Backups' }).click();
+    await here.at('backup-restore-moment').click();
+    await here.dialog.getByLabel('Place').fill(store);
+    await here.button('List its periods').click();
+    await here.shown(here.dialog.getByRole('list', { name: 'Periods' }), /revisions 1 to 2/);
+    await here.dialog.getByLabel('Time').fill('5s');
+    await here.at('moment-replay').click();
+    await here.shown(here.dialog, /the log in the store ends before it/);
+    expect(await here.axeFinds()).toEqual([]);
+    await here.button('Show revision 2').click();
+    await here.shown(here.at('restore-preview'), /The moment is revision 2 of orders.*1 added back/s);
+    await here.closeDialog();
   });
 
   it('backs up into a folder of this computer, and restores that in place and into a new cluster', async () => {
