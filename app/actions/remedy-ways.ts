@@ -79,6 +79,7 @@ function wayOf(
     continueAuthority: dialog('Continue the new CA…', 'rotate'),
     finishAuthority: dialog('Finish the new CA…', 'rotate'),
     restoreInPlace: dialog('Restore a backup…', 'restoreInPlace'),
+    restartCluster: dialog('Continue the restart…', 'restart'),
     showStatus: tab('Status of the cluster', 'overview'),
     showClients: tab('Show the clients', 'clients'),
     showAccess: tab('Access for clients', 'access'),

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { HostView } from '../contract/model.ts';
-import { type ClusterOptions, requestOf, refuseDifferences } from './cluster-options.ts';
+import { type ClusterOptions, refuseDifferences, requestOf } from './cluster-options.ts';
 import { UsageError } from './context.ts';
 
 const fleet = { hosts: ['a', 'b', 'c'].map((name) => ({ hostId: `h-${name}`, name }) as HostView) };
@@ -15,6 +15,7 @@ test("a host's own folder counts before the one for all, in either order", () =>
 test('a folder that would not be used is refused', () => {
   expect(() => foldersFor('c=/fast')).toThrow("c is not one of the cluster's hosts, a and b");
   expect(() => foldersFor('a=b=/fast')).toThrow('absolute path');
+  expect(() => foldersFor('/srv/.synod')).toThrow('a hidden folder cannot be used');
 });
 
 const ports = { peerPort: 2380, clientPort: 2379 };

@@ -46,7 +46,7 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   applyPlan: ({ cluster }) => ['To apply the plan', ['cluster', 'apply', cluster]],
   continueChange: ({ cluster, command }) => [
     'To go on',
-    command ? wordsOf(command, cluster) : ['cluster', 'status', cluster],
+    command ? wordsOf(command, cluster) : ['cluster', 'continue', cluster],
   ],
   abandonChange: ({ cluster }) => ['To give it up', ['cluster', 'abandon', cluster]],
   raiseQuota: ({ cluster }) => ['To raise the quota', ['cluster', 'configure', cluster, '--quota', 'SIZE']],
@@ -133,6 +133,7 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   ],
   startNode: ({ cluster, node }) => ['To start the node', ['node', 'start', node, '--cluster', cluster]],
   restartNode: ({ cluster, node }) => ['To restart the node', ['node', 'restart', node, '--cluster', cluster]],
+  restartCluster: ({ cluster }) => ['To go on', ['cluster', 'restart', cluster]],
   healFaults: ({ cluster }) => ['To heal all faults', ['fault', 'heal', '--cluster', cluster]],
   unwatchPorts: ({ cluster }) => ['If the port was closed on purpose', ['cluster', 'unwatch', cluster]],
   checkHosts: ({ hosts = ['HOSTS'] }) => ['To check the hosts', ['host', 'check', ...hosts]],
@@ -167,8 +168,7 @@ function lineOf([lead, command]: Hint, typed?: readonly string[]): string {
 /** One line for each remedy, without repetitions. */
 export function hintsFor({ remedies = [] }: Pick<Failure, 'remedies'>, typed?: readonly string[]): string[] {
   // A running engine of a later release may know more kinds.
-  // An action is continued by the command that began it, as its text says.
-  const known = remedies.filter(({ kind, action }) => Object.hasOwn(byRemedy, kind) && action === undefined);
+  const known = remedies.filter(({ kind }) => Object.hasOwn(byRemedy, kind));
   const lines = known.map((remedy) => {
     const { kind, cluster = NO_CLUSTER, node = 'NODE', host = 'HOST' } = remedy;
     return lineOf(byRemedy[kind]({ ...remedy, cluster, node, host }), typed);

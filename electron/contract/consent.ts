@@ -15,7 +15,6 @@ export const consentSchema = z.object({
   /** Identifies what an abandonment gives up. */
   abandons: z.string().max(4000).optional(),
 });
-export type Consent = z.infer<typeof consentSchema>;
 
 const count = z.number().int().min(0);
 
@@ -49,8 +48,44 @@ export const recoveryConsentSchema = z.object({
 });
 export type RecoveryConsent = z.infer<typeof recoveryConsentSchema>;
 
-/** Restores and recoveries stop all nodes, so their consent is about data. */
-export type AnyConsent = Consent | RestoreConsent | RecoveryConsent;
+/** The one consent of the engine. The calls of restores and recoveries translate theirs to it and back. */
+export const engineConsentSchema = consentSchema.extend({
+  generation: z.number().int(),
+  /** Only of a restore or recovery, which stops all nodes. `away` has names of hosts or ids of nodes. */
+  data: z
+    .object({
+      away: z.array(z.string()),
+      continues: z.boolean(),
+      /** What a restore brings. */
+      source: z.string().optional(),
+      /** What a recovery keeps. */
+      kept: recoveryConsentSchema.pick({ keptUpTo: true, lostSlots: true, isComplete: true, unused: true }).optional(),
+    })
+    .optional(),
+});
+export type Consent = z.infer<typeof engineConsentSchema>;
+export type DataConsent = Consent & { data: NonNullable<Consent['data']> };
+
+export function consentToData(about: Pick<DataConsent, 'clusterId' | 'generation' | 'members' | 'data'>): DataConsent {
+  return { ...about, serving: [], outage: true };
+}
+
+export function fromRestoreConsent(clusterId: string, { generation, nodeIds, ...data }: RestoreConsent): DataConsent {
+  return consentToData({ clusterId, generation, members: nodeIds, data });
+}
+
+export function asRestoreConsent({ generation, members, data }: DataConsent): RestoreConsent {
+  return { generation, source: data.source ?? '', nodeIds: members, away: data.away, continues: data.continues };
+}
+
+export function fromRecoveryConsent(clusterId: string, given: RecoveryConsent): DataConsent {
+  const { generation, away, continues, ...kept } = given;
+  return consentToData({ clusterId, generation, members: [], data: { away, continues, kept } });
+}
+
+export function asRecoveryConsent({ generation, data: { away, continues, kept } }: DataConsent): RecoveryConsent {
+  return { generation, keptUpTo: 0, lostSlots: 0, isComplete: false, ...kept, away, continues };
+}
 
 /** For a restart of the nodes one by one, which stops writes only where the quorum needs every voter, or the plan says so. */
 export function consentToRestarts(

@@ -3,6 +3,7 @@
  * observed, or too long ago.
  */
 import * as z from 'zod';
+import { clientsViewSchema } from '../../cluster-node/contract/client-service.ts';
 import { exitReasonSchema } from '../../cluster-node/contract/exit-codes.ts';
 import { faultKindSchema, linkSchema } from '../../cluster-node/contract/fault.ts';
 import { layerSchema } from '../../cluster-node/contract/fault-traffic.ts';
@@ -10,7 +11,6 @@ import { hostSampleSchema, nodeSampleSchema, serviceStateSchema } from '../../cl
 import { addressSchema, givenAddressSchema } from './address.ts';
 import { alertViewFields } from './alert-view.ts';
 import { clusterKeysViewSchema } from './certificates.ts';
-import { clientsViewSchema } from '../../cluster-node/contract/client-service.ts';
 import { cautionSchema, diagnosisSchema, healthSchema, ownChangeSchema, wayOutSchema } from './diagnoses.ts';
 import type { FailureKind } from './failure-kinds.ts';
 import { givenNetworkSchema, hostNetworkSchema } from './host-network.ts';
@@ -40,7 +40,12 @@ export const placeSchema = z.enum(['home', 'system']);
 export const folderSchema = z
   .string()
   .max(200)
-  .regex(/^(\/[A-Za-z0-9_][A-Za-z0-9._-]*)+$/, 'give an absolute path of letters, digits, ".", "_" and "-"');
+  .regex(/^(\/[A-Za-z0-9_][A-Za-z0-9._-]*)+$/, {
+    error: ({ input }) =>
+      /^(\/[\w.-]+)+$/.test(String(input))
+        ? 'no name in the path may begin with "." or "-", so a hidden folder cannot be used'
+        : 'give an absolute path of letters, digits, ".", "_" and "-"',
+  });
 
 /** A failure with everything the operator needs: host, command, output and next step. */
 export const failureSchema = z.object({

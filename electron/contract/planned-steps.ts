@@ -23,7 +23,7 @@ const orderSchema = z.discriminatedUnion('kind', [
 export type StepsOrder = z.input<typeof orderSchema>;
 
 export const planCalls = {
-  /** Changes nothing. Only the change's own call judges conflicts with other work. */
+  /** Changes nothing. Only the change's own call judges conflicts with running operations, which pass. */
   steps: call
     .input(orderSchema)
     .output(previewSchema.pick({ runs: true }).extend({ refusals: z.array(z.string()).optional() })),

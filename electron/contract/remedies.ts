@@ -57,6 +57,7 @@ export const remedySchema = z.object({
     'moveNode',
     'startNode',
     'restartNode',
+    'restartCluster',
     'healFaults',
     'unwatchPorts',
     'testAlerts',

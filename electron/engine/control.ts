@@ -12,7 +12,7 @@ import { backupHandlers } from './changes/backup/backup-calls.ts';
 import { Fetched } from './changes/backup/fetched.ts';
 import { backupSettings } from './changes/clusters/backup-settings.ts';
 import { beginRestoreAsNew, clusterHandlers } from './changes/clusters/cluster-calls.ts';
-import { abandonOrder, provisioningParts, recallReturningHosts } from './changes/clusters/clusters.ts';
+import { abandonChanges, provisioningParts, recallReturningHosts } from './changes/clusters/clusters.ts';
 import { previewAbandonment } from './changes/generations/abandon.ts';
 import type { HostChangeParts } from './changes/host-address/host-change.ts';
 import { hostChangeHandlers } from './changes/host-address/host-change-calls.ts';
@@ -27,7 +27,6 @@ import { disarmAlarms } from './changes/kv/disarm.ts';
 import { nodesOfClusters } from './changes/kv/nodes-to-ask.ts';
 import { maintenanceHandlers } from './changes/maintenance/maintenance-calls.ts';
 import { forgetNodesOn } from './changes/members/gone-host.ts';
-import { abandonIn } from './changes/members/leftovers.ts';
 import { closedPathsTo } from './changes/preflight/new-address.ts';
 import { FormerWatch } from './changes/recover/former-watch.ts';
 import { recoveryHandlers } from './changes/recover/recovery-calls.ts';
@@ -121,8 +120,7 @@ export function composeControl(outside: Outside) {
   const actions: ActionContext = {
     ...shared,
     faults,
-    abandon: (clusterId, what) => abandonIn({ store, keys: keysOf(clusterId) }, clusterId, what),
-    abandonOrder: (clusterId, run) => abandonOrder(shared, clusterId, run),
+    abandon: (clusterId, given, run) => abandonChanges(shared, { clusterId, given }, run),
     disarm: async (clusterId) => disarmAlarms(await data.nodesFor({ clusterId })),
     previewDestruction: (clusterId) => previewDestruction(shared, clusterId),
     previewAbandonment: (clusterId) => previewAbandonment(store.cluster(clusterId)),

@@ -16,7 +16,7 @@ import { clusterView, type HostObservation, hostView } from './monitoring/status
 import { failureOf } from './state/failures/failure.ts';
 import { latest } from './state/basics/latest.ts';
 import { generationOf, type StoredCluster } from './state/store/records.ts';
-import { unfinishedChangeOf } from './state/store/unfinished-change.ts';
+import { unfinishedChangesOf } from './state/store/unfinished-change.ts';
 
 const SECOND_MS = 1000;
 /** Milliseconds between two snapshots, so that a sample is on the screen within 400 ms. */
@@ -241,7 +241,7 @@ export class LiveFleet {
       leaderSinceUnixMs: null,
       consoleProbes: this.#options.probes.paths(cluster.clusterId),
       runningChange: [...this.#runningChanges.values()].find(({ clusterId }) => clusterId === cluster.clusterId)?.title,
-      storedChange: unfinishedChangeOf(store, cluster.clusterId, clock()),
+      storedChanges: unfinishedChangesOf(store, cluster.clusterId, clock()),
       isConsoleSlow: this.#isLate(clock()) || clock() < this.#slowUntilUnixMs,
       trends: this.#trends.get(cluster.clusterId),
       isNew: cluster.lifecycle === 'provisioning' && !this.#established.has(cluster.clusterId),

@@ -9,15 +9,22 @@ import { endMaintenance, enterMaintenance } from './changes/maintenance/maintena
 import { rebootParts } from './changes/maintenance/maintenance-calls.ts';
 import { reboot } from './changes/maintenance/reboot.ts';
 import { setAsideDeletion } from './changes/restore/delete-set-aside.ts';
-import { previewOfPlan } from './changes/runner/admission.ts';
+import { planChange, previewOfPlan } from './changes/runner/admission.ts';
 import type { Change } from './changes/runner/change.ts';
+import { FailureError } from './state/failures/failure.ts';
+import type { StoredCluster } from './state/store/records.ts';
 
 const os = implement(planCalls);
 
 export function planHandlers(shared: ProvisioningParts) {
   const parts = { ...rebootParts(shared), ...shared };
-  async function stepsOf<Order, Facts, Cluster>(change: Change<Order, Facts, typeof parts, Cluster>, order: Order) {
-    return previewOfPlan(change.plan(order, await change.observe(parts, order)));
+  async function stepsOf<Order, Facts, Cluster extends StoredCluster | null>(
+    change: Change<Order, Facts, typeof parts, Cluster>,
+    order: Order,
+  ) {
+    const { plan } = await planChange(parts, change, { order });
+    const lasting = plan.refusals?.find((one) => !(one instanceof FailureError && one.failure.kind === 'busy'));
+    return previewOfPlan({ ...plan, refusals: lasting ? [lasting] : [] });
   }
   return os.router({
     steps: os.steps.handler(({ input }) => {

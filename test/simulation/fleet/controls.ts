@@ -2,6 +2,7 @@
  * The guards that keep commands from losing writes or stopping a cluster, each switched off. The simulator must find the
  * harm of each by itself. Where several guards cover one another, a control switches all of them off.
  */
+
 import { isMajority } from '../../../cluster-node/contract/configuration.ts';
 import { quorumOf } from '../../../cluster-node/judgement/quorum.ts';
 import { ClientPort } from '../../../cluster-node/runtime/clients/client-port.ts';
@@ -25,7 +26,8 @@ import { obstacleTo } from '../../../electron/engine/changes/runner/stop-obstacl
 import { checkStop, type Stopping, stopVoter } from '../../../electron/engine/changes/runner/stop-voter.ts';
 import { WorkWatch } from '../../../electron/engine/changes/runner/work-watch.ts';
 import { newestServed } from '../../../electron/engine/monitoring/status/generations.ts';
-import { orderBeforeApply, unfinishedReseed } from '../../../electron/engine/monitoring/status/unfinished-order.ts';
+import { orderInTheWay } from '../../../electron/engine/monitoring/status/unfinished.ts';
+import { unfinishedReseed } from '../../../electron/engine/monitoring/status/unfinished-order.ts';
 import { exclusive } from './host/script-run.ts';
 import { simulatedScripts } from './host/scripts.ts';
 import { swap, swapProperty } from './virtual/swap.ts';
@@ -76,7 +78,7 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
       if (change.name !== 'apply' || half === undefined) return real(parts, change, request);
       return real(parts as unknown as ProvisioningParts, destroy, { order: half, confirmName: half.name });
     }),
-    swap(orderBeforeApply, () => () => null),
+    swap(orderInTheWay, () => () => null),
   ],
   lossDatedTooLate: () => [
     swap(accountOf, (real) => (facts) => ({ ...real(facts), knownUntilUnixMs: facts.status.nowUnixMs })),

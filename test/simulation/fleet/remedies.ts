@@ -48,6 +48,7 @@ export function orderFor(remedy: Remedy, { cluster, hosts, backup }: Situation):
     finishAuthority: order.rotate({ finish: true }),
     startNode: node && order.onNode('nodeStart', node),
     restartNode: node && order.onNode('nodeRestart', node),
+    restartCluster: order.restart,
     addNode: host !== undefined && order.addNode(host),
     endMaintenance: host !== undefined && endMaintenance(host),
     removeNode: node && order.removeNode(node),

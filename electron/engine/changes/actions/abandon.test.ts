@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { observedExample } from '../../monitoring/status/observed-example.ts';
+import { unfinishedOf } from '../../monitoring/status/unfinished.ts';
 import type { KeysState } from '../../state/certificates/pure/keys-state.ts';
 import { remediesOf } from '../../state/failures/pure/advice.ts';
 import { refuseOutdated } from '../runner/consent.ts';
@@ -74,6 +75,19 @@ it('says that writes stop when it takes a running generation back', () => {
   const shown = consequenceOf({ ...example, cluster }, { kind: 'abandon', clusterId: cluster.clusterId });
   expect(shown).toMatchObject({ refusals: [], after: { writable: true }, consent: { outage: true } });
   expect(shown.expectedUnavailabilityMs).toBeGreaterThan(0);
+});
+
+it('advises to give up a new CA only if abandoning would do that', () => {
+  const example = observedExample({ voters: 3 });
+  const keys: KeysState = { authorityKey: 'copied', leftOut: [], ...paused };
+  const advised = (cluster: object) => {
+    const status = clusterStatusOf({ ...example, cluster: { ...example.cluster, ...cluster }, keys });
+    return remediesOf([unfinishedOf(status).find(({ kind }) => kind === 'certificates')?.advice]).remedies?.map(
+      ({ kind }) => kind,
+    );
+  };
+  expect(advised({})).toEqual(['finishAuthority', 'abandonChange']);
+  expect(advised({ lifecycle: 'incomplete' })).toEqual(['finishAuthority']);
 });
 
 it('names the settings that are given up', () => {

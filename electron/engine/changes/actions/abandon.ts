@@ -1,133 +1,112 @@
 /**
- * Giving up what did not finish. Mostly only the wanted state changes, so this works whatever the hosts are in. The next
+ * Giving up what did not finish. Mostly only the desired state changes, so this works whatever the hosts are in. The next
  * plan shows what that means for them, and an apply does it. A restore or recovery is taken back on the hosts at once.
  */
-import { notAppliedOf } from '../../../contract/settings.ts';
-import { type ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+
+import { createHash } from 'node:crypto';
+import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';
-import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
-import { joiningOf, mayHaveJoined, unfinishedOf } from '../../monitoring/status/unfinished.ts';
-import { type Abandoned, unfinishedKeys } from '../../state/certificates/pure/keys-state.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
+import { toAbandon, unfinishedOf } from '../../monitoring/status/unfinished.ts';
+import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { remediesOf } from '../../state/failures/pure/advice.ts';
-import { consequenceForOrder, hasOrder, whyOrderStays } from './abandon-order.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import type { Draft } from './draft.ts';
-
-const KEYS_STAY = 'The replacement of certificates stays as it is.';
-const afterKeys: Readonly<Record<Abandoned, string>> = {
-  sameAuthority: 'The nodes are to keep the certificates that were issued for them so far.',
-  oldAuthority:
-    "The replacement of the CA is given up, and the clients' files on this computer fit the present one again. After the apply, clients with files of the given-up CA are refused.",
-  newAuthority:
-    'The old CA cannot be brought back, so the new one is to be the only one, without further stages. After the apply, clients need the files that are on this computer, and writes may pause for some seconds.',
-};
+import { backMs } from './on-node.ts';
 
 export const abandon: ActionKind<ActionOf<'abandon'>> = {
   recordedAs: 'membersChange',
   title: ({ cluster }) => `Abandon the unfinished change of ${cluster.name}`,
   words: () => ({ run: 'Abandon' }),
   alias: 'give up cancel undo unfinished',
-  offers: (status) =>
-    (hasMoreThanKeys(status) || keysGivenUp(status) !== null) && whyOrderStays(status).length === 0
-      ? [{ kind: 'abandon', clusterId: status.cluster.clusterId }]
-      : [],
+  offers(status) {
+    const { given, refusals } = abandonmentOf(status);
+    const isOffered = refusals.length === 0 && given.some(({ kind, ifAbandoned }) => ifAbandoned || kind === 'apply');
+    return isOffered ? [{ kind: 'abandon', clusterId: status.cluster.clusterId }] : [];
+  },
   already: (status) =>
-    status.configId > 0 && unfinishedOf(status).length === 0 && status.cluster.lastApplied === undefined
+    status.configId > 0 && unfinishedOf(status).length === 0
       ? `Every change of ${status.cluster.name} has finished`
       : null,
   consequence(status) {
-    const draft = consequence(status);
+    const { kind, given, refusals, effects } = abandonmentOf(status);
+    const undo =
+      kind === 'destruction'
+        ? 'Destroy it again.'
+        : 'Make the change again. Nothing happens on the hosts until the plan is applied.';
+    const what = [status.cluster.order?.generation, given.flatMap((one) => one.ifAbandoned ?? [])];
+    const abandons = createHash('sha256').update(JSON.stringify(what)).digest('hex');
+    const after = connectivityNow(status);
+    const draft = { refusals, warnings: effects, after, undo, abandons };
     // Its warnings say what abandoning does.
-    return { ...draft, ...(draft.refusals.length > 0 && { warnings: [] }), abandons: identify(status) };
+    if (refusals.length > 0) return { ...draft, warnings: [] };
+    return kind === 'reseed' ? takingBack(status, draft) : draft;
   },
   runs(port, status) {
     const { clusterId, name: host } = status.cluster;
-    const takesBack = hasOrder(status) && whyOrderStays(status).length === 0;
+    const { kind, refusals } = abandonmentOf(status);
+    const takesBack = kind === 'reseed' && refusals.length === 0;
     return takesBack ? port.previewAbandonment(clusterId).map((what) => ({ host, what })) : [];
   },
   touches: () => 'all',
   endsOrders: true,
   async run(port, run, { clusterId }) {
     const status = port.nodes.status(clusterId);
-    if (hasOrder(status)) return await port.abandonOrder(clusterId, run);
-    const { name: cluster } = status.cluster;
-    const isOfKeys = keysGivenUp(status) !== null;
-    await port.abandon(clusterId, isOfKeys ? 'certificates' : joiningOf(status).map(({ nodeId }) => nodeId));
-    if (
-      !status.cluster.lastApplied &&
-      unfinishedOf(status)
-        .map(({ kind }) => kind)
-        .join() === 'steps'
-    )
-      return effectsOf(status).join(' ');
+    const { name: cluster, beforeDestroy } = status.cluster;
+    const { kind, given, effects, staying } = abandonmentOf(status);
+    const outcome = await port.abandon(clusterId, given, run);
+    if (outcome !== null) return outcome;
+    if (kind === 'destruction' && beforeDestroy === 'provisioned') return `${cluster} stays as it is.`;
+    if (kind === 'destruction') {
+      run.recommend([{ kind: 'applyPlan', cluster }]);
+      return `${cluster} stays. Apply the plan: it starts nodes that were stopped, and tells other consoles.`;
+    }
+    if (kind && given.every((one) => one.kind === 'steps')) return effects.join(' ');
     run.recommend([
       { kind: 'showPlan', cluster },
       { kind: 'applyPlan', cluster },
-      ...(isOfKeys ? [] : (remediesOf(unfinishedKeys(status)).remedies ?? [])),
+      ...(remediesOf(staying.map(({ advice }) => advice)).remedies ?? []),
     ]);
-    return [...effectsOf(status), 'Abandoning changes no host: review the plan and apply it.'].join(' ');
+    return [...effects, 'Abandoning changes no host: review the plan and apply it.'].join(' ');
   },
 };
 
-const hasMoreThanKeys = (status: ClusterStatus) => unfinishedOf(status).some(({ kind }) => kind !== 'certificates');
-
-function identify(status: ClusterStatus): string {
-  const { members, cluster } = status;
-  if (hasOrder(status)) return `order ${cluster.order?.generation.startedAtUnixMs ?? cluster.lifecycle}`;
-  const nodeIds = [...joiningOf(status), ...members.filter(({ moving }) => moving)].map(({ nodeId }) => nodeId);
-  const steps = status.storedChange?.skipsDone ? [status.storedChange.title] : [];
-  return keysGivenUp(status) ?? [...nodeIds, ...steps, ...(cluster.lastApplied ? ['settings'] : [])].join(' ');
-}
-
-/** Clients may have new files already, so a replacement of certificates is never given up along with another change. */
-function isOnlyKeys(status: ClusterStatus): boolean {
-  return !hasMoreThanKeys(status) && status.cluster.lastApplied === undefined;
-}
-
-function keysGivenUp(status: ClusterStatus): Abandoned | null {
-  return isOnlyKeys(status) ? (status.keys?.ifAbandoned ?? null) : null;
-}
-
-/** null: nothing stands in the way. */
-function whyKeysStay(status: ClusterStatus): string | null {
-  const { keys, members } = status;
-  if (!keys?.replacement) return null;
-  if (keys.ifAbandoned === undefined)
-    return 'This replacement cannot be abandoned, because this computer does not have the key of the other CA.';
-  const isEarlier = members.some(({ sample }) => sample !== null && sample.certificates === undefined);
-  return keys.ifAbandoned === 'newAuthority' && isEarlier
-    ? 'This replacement cannot be abandoned any more, because nodes of an earlier release must go through its stages.'
-    : null;
-}
-
-function consequence(status: ClusterStatus): Draft {
-  if (hasOrder(status)) return consequenceForOrder(status);
-  const refusals = [];
-  const keysStay = isOnlyKeys(status) ? whyKeysStay(status) : null;
-  if (mayHaveJoined(status))
-    refusals.push('Only a quorum knows whether the new node votes already.', ...nextStepsOf(status));
-  else if (keysStay !== null) refusals.push(keysStay, ...unfinishedKeys(status));
-  const after = connectivityNow(status);
-  const undo = 'Make the change again. Nothing happens on the hosts until the plan is applied.';
-  return { refusals, warnings: effectsOf(status), runs: [], after, interruptionMs: 0, quorumBackMs: null, undo };
-}
-
-function effectsOf(status: ClusterStatus): string[] {
-  const { members, cluster, keys, storedChange } = status;
-  const ofKeys = keysGivenUp(status);
-  if (ofKeys !== null) return [afterKeys[ofKeys]];
+/** `given`: what is given up. `kind`: of the first of them. `staying`: what is unfinished about certificates afterwards. */
+function abandonmentOf(status: ClusterStatus) {
+  const unfinished = unfinishedOf(status);
+  const given = toAbandon(unfinished);
+  const staying = unfinished.filter((one) => one.kind === 'certificates' && !given.includes(one));
   const effects = [
-    ...(storedChange?.skipsDone ? [`The rest of “${storedChange.title}” is given up. What it has done stays.`] : []),
-    ...joiningOf(status).map(({ name }) => `${name}, which does not vote, is to be removed with its data.`),
-    ...members
-      .filter(({ moving }) => moving)
-      .map(({ name }) => `The data of ${name} are to stay where they are whole.`),
-    ...(cluster.lastApplied
-      ? [
-          `Timeouts and settings go back to those that were last applied. Given up: ${notAppliedOf(cluster).join(', ')}.`,
-        ]
-      : []),
-    ...(keys?.replacement ? [KEYS_STAY] : []),
+    ...given.flatMap(({ ifAbandoned }) => ifAbandoned ?? []),
+    ...(status.keys?.replacement && staying.length > 0 ? ['The replacement of certificates stays as it is.'] : []),
   ];
-  return effects.length > 0 ? effects : ['Nothing can be taken back: what is left makes all hosts alike.'];
+  if (effects.length === 0) effects.push('Nothing can be taken back: what is left makes all hosts alike.');
+  const refusals = given.find(({ stays }) => stays?.length)?.stays ?? [];
+  return { kind: given[0]?.kind, given, refusals, effects, staying };
+}
+
+/** What abandoning a restore or recovery means for the nodes and their clients. */
+function takingBack(status: ClusterStatus, draft: Draft): Draft {
+  const { cluster, members } = status;
+  const isBegun = unfinishedReseed(cluster)?.stage === 'begun';
+  const hasRun = isBegun && members.some(({ sample }) => sample?.generation === cluster.generation?.number);
+  const silent = isBegun ? members.filter(({ fresh }) => !fresh) : [];
+  const warnings = [
+    ...draft.warnings,
+    ...(isBegun ? ['All nodes stop for that, so clients get no answers meanwhile.'] : []),
+    ...(hasRun
+      ? ['Clients that have read the new data saw a higher revision than the old data has: restart those that watch.']
+      : []),
+    ...silent.map(({ name }) => `${name} is not reporting. Unless its disk can be read, nothing is abandoned.`),
+  ];
+  const starts = ({ nodeId, fresh }: MemberStatus) =>
+    fresh && cluster.order?.fenced.some((one) => one.nodeId === nodeId && one.didRun);
+  const alive = [...new Set([...draft.after.alive, ...members.filter(starts).map(({ memberSlot }) => memberSlot)])];
+  return {
+    ...draft,
+    ...(isBegun && { stopsAll: true, interruptionMs: backMs(status) }),
+    after: { ...draft.after, alive },
+    warnings,
+    undo: 'Run the restore or recovery again.',
+  };
 }

@@ -10,6 +10,7 @@ import type { FoundAt } from '../../monitoring/faults/ledger.ts';
 import type { FaultNature } from '../../monitoring/faults/pure/fault-state.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import type { Unfinished } from '../../monitoring/status/unfinished.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import type { Outcome, Step } from '../runner/change.ts';
 import type { Touches } from '../runner/conflicts.ts';
@@ -19,13 +20,8 @@ import type { FaultPort } from './fault-port.ts';
 export interface ActionPort {
   readonly nodes: NodePort;
   readonly faults: FaultPort;
-  /**
-   * Stores what is no longer wanted: these nodes and the pending settings, or the replacement of certificates.
-   * `clusters/` implements this.
-   */
-  readonly abandon: (clusterId: string, what: readonly string[] | 'certificates') => Promise<void>;
-  /** Abandons an unfinished destruction, restore or recovery. Returns the outcome. `clusters/` implements this. */
-  readonly abandonOrder: (clusterId: string, run: OperationRun) => Promise<Outcome>;
+  /** Gives these changes up. Returns the outcome if it has changed hosts for that. `clusters/` implements this. */
+  readonly abandon: (clusterId: string, given: readonly Unfinished[], run: OperationRun) => Promise<Outcome | null>;
   /** Ends the activated alarms, and returns their names. `kv` implements this. */
   readonly disarm: (clusterId: string) => Promise<readonly string[]>;
 }

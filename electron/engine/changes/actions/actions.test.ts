@@ -8,7 +8,7 @@ import type { Action } from '../../../contract/actions.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { between } from '../../../contract/partitions.ts';
 import { NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
-import { Operations, type OperationSpec } from '../../state/operations/operations.ts';
+import { type OperationSpec, Operations } from '../../state/operations/operations.ts';
 import { FleetStore } from '../../state/store/store.ts';
 import { restart } from '../install/cluster/restart.ts';
 import { nodePart } from '../runner/conflicts.ts';
@@ -107,7 +107,7 @@ describe('while an operation is under way', () => {
   });
 
   it('a rolling restart would undo the stop of a node, and a failover', async () => {
-    const { touches } = restart.plan({ clusterId }, { cluster: storedExample, hosts: [] });
+    const { touches } = restart.plan({ clusterId }, { cluster: storedExample, nodes: [], done: [], pending: [] });
     begin('clusterRestart', { clusterId, ...touches });
     expect(await refused(...others.slice(0, 5))).toEqual([true, true, false, true, false]);
   });

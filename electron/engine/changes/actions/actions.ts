@@ -2,11 +2,11 @@
 import type { Action, Consequence } from '../../../contract/actions.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { type ClusterStatus, clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
-import { orderInTheWay } from '../../monitoring/status/unfinished-order.ts';
+import { orderInTheWay } from '../../monitoring/status/unfinished.ts';
 import { advice, objections } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import { planChange, previewOfPlan, refusedBy, type Request } from '../runner/admission.ts';
+import { planChange, previewOfPlan, type Request, refusedBy } from '../runner/admission.ts';
 import {
   type Change,
   type Looking,
@@ -76,7 +76,7 @@ const act: Change<Action, Facts, ActionContext> = {
       refusals: first === undefined ? [] : [advice(first, ...(consequence.remedies ?? [])), ...more],
       consent: checked,
       touches: hasSeveral ? { changes: ['nodes', 'leader'] } : touchesOf(status, action),
-      resume: hasSeveral ? { key: cluster.clusterId, order, skipsDone: true } : undefined,
+      resume: hasSeveral ? { order, skipsDone: true } : undefined,
       unfinished: 'judged',
       lock: waitsForNobody ? 'ignore' : hasSeveral ? 'majority' : 'respect',
       steps,

@@ -52,11 +52,11 @@ export function wordsOf(status: ClusterStatus, action: Action): Consequence['wor
 }
 
 function nothingToDo(status: ClusterStatus, already: string): Draft {
-  const after = connectivityNow(status);
-  return { refusals: [], warnings: [already], runs: [], after, interruptionMs: 0, quorumBackMs: null, undo: null };
+  return { refusals: [], warnings: [already], runs: [], after: connectivityNow(status) };
 }
 
 function completed(status: ClusterStatus, draft: Draft): Omit<Foreseen, 'words' | 'runs'> {
+  const { interruptionMs = 0, quorumBackMs = null, undo = null } = draft;
   const before = quorumFigures(connectivityNow(status), status);
   const after = quorumFigures(draft.after, status);
   const availability = availabilityAt(draft.after, status.quorumSize);
@@ -73,7 +73,7 @@ function completed(status: ClusterStatus, draft: Draft): Omit<Foreseen, 'words' 
     after.writable = null;
     warnings.unshift('Writes may stop: not all nodes that remain reach the present leader.');
   } else if (after.writable && after.tolerates === 0 && before.tolerates > 0)
-    warnings.push(`${draft.quorumBackMs === null ? 'Afterwards' : 'Until then'} no further failure is tolerated.`);
+    warnings.push(`${quorumBackMs === null ? 'Afterwards' : 'Until then'} no further failure is tolerated.`);
   else if (after.writable && after.tolerates > 0) warnings.push(...newRisks(status, draft));
   if (after.working < before.working) warnings.push(...maintenanceCautions(status).map(({ cause }) => cause));
   warnings.push(...hangingDisks(status));
@@ -87,8 +87,8 @@ function completed(status: ClusterStatus, draft: Draft): Omit<Foreseen, 'words' 
     before,
     after,
     predictedLeader: predicted?.nodeId ?? null,
-    expectedUnavailabilityMs: after.writable === true ? draft.interruptionMs : draft.quorumBackMs,
-    undo: draft.undo,
+    expectedUnavailabilityMs: after.writable === true ? interruptionMs : quorumBackMs,
+    undo,
     cutLinks: draft.cutLinks ?? [],
     consent: {
       ...consentOf(status, {
@@ -102,7 +102,7 @@ function completed(status: ClusterStatus, draft: Draft): Omit<Foreseen, 'words' 
 }
 
 /** The racks and sites that the cluster can lose now, but not after the action. */
-function newRisks(status: ClusterStatus, { after, quorumBackMs }: Draft): string[] {
+function newRisks(status: ClusterStatus, { after, quorumBackMs = null }: Draft): string[] {
   const before = survivalNow(status);
   const isNew = ({ key, stopsWrites }: Survival) =>
     stopsWrites.some((value) => before.some((one) => one.key === key && !one.stopsWrites.includes(value)));

@@ -31,8 +31,5 @@ function destruction(status: ClusterStatus, confirmName: string): Draft {
       ...unreachable.map((member) => `${member.name} cannot be reached now: its files stay on its host.`),
     ],
     after: { alive: [], unheard: [], cut: [], impairments: [], leader: null },
-    interruptionMs: 0,
-    quorumBackMs: null,
-    undo: null,
   };
 }

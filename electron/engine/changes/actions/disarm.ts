@@ -3,8 +3,7 @@ import { listed } from '../../../../cluster-node/contract/wording.ts';
 import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';
 import { nextStepsOf } from '../../monitoring/status/next-steps.ts';
-import { limitMs } from '../../state/failures/limits.ts';
-import { follow } from '../runner/follow.ts';
+import { awaitReports } from '../runner/follow.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 
 export const alarmsDisarm: ActionKind<ActionOf<'alarmsDisarm'>> = {
@@ -19,20 +18,16 @@ export const alarmsDisarm: ActionKind<ActionOf<'alarmsDisarm'>> = {
       refusals: isServing(status) === false ? ['Only a quorum can disarm an alarm.', ...nextStepsOf(status)] : [],
       warnings: isArmed(status) ? warnings : ['No node reports an alarm that a client has activated.', ...warnings],
       ...(isArmed(status) && warnings.length === 0 && { result: 'Puts are accepted again.' }),
-      runs: [],
       after: connectivityNow(status),
-      interruptionMs: 0,
-      quorumBackMs: null,
-      undo: null,
     };
   },
   // The change that it would wait for may be held up by the alarm.
   waitsForNobody: true,
   async run({ disarm, nodes }, { signal }, { clusterId }) {
     const ended = await disarm(clusterId);
-    await follow(nodes, { clusterId, timeoutMs: limitMs.reports, signal }, (status) => !isArmed(status) || null);
+    const status = await awaitReports(nodes, { clusterId, signal }, (now) => !isArmed(now));
     const outcome = ended.length === 0 ? 'No activated alarm is left.' : `Disarmed ${listed(ended)}.`;
-    return [outcome, ...stayingAlarms(nodes.status(clusterId))].join(' ');
+    return [outcome, ...stayingAlarms(status)].join(' ');
   },
 };
 

@@ -20,11 +20,11 @@ export interface Draft {
   /** It takes nothing from clients, even if the quorum is unknown. */
   readonly onlyStarts?: true;
   readonly abandons?: Consent['abandons'];
-  /** How long writes stop although a quorum remains. */
-  readonly interruptionMs: number;
-  /** How long until a lost quorum returns by itself. null: it does not. */
-  readonly quorumBackMs: number | null;
-  readonly undo: string | null;
+  /** How long writes stop although a quorum remains. Missing: not at all. */
+  readonly interruptionMs?: number;
+  /** How long until a lost quorum returns by itself. null or missing: it does not. */
+  readonly quorumBackMs?: number | null;
+  readonly undo?: string | null;
   /** Member slots of the nodes that may serve no client afterwards. */
   readonly shutsOut?: readonly number[];
   /** For a fault of the network. */

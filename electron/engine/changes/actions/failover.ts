@@ -42,7 +42,6 @@ export const failover: ActionKind<ActionOf<'failover'>> = {
         runs: leader ? [runsOn(status, leader, `${leader.name} hands leadership to ${target.name}`)] : [],
         after: { ...connectivityNow(status), leader: target.memberSlot },
         interruptionMs: transferMs(leader, target),
-        quorumBackMs: null,
         undo: leader ? `Move leadership back to ${leader.name}.` : null,
       };
     }),

@@ -14,7 +14,3 @@ export interface FaultPort {
   /** The desired and the observed state of the cluster. Throws FailureError `notFound`. */
   readonly observed: (clusterId: string) => ObservedCluster;
 }
-
-export function hostName(observed: ObservedCluster, hostId: string): string {
-  return observed.hosts.get(hostId)?.name ?? hostId;
-}

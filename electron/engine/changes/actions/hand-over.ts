@@ -9,7 +9,7 @@ import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import { isOutcomeUnknown } from '../../hosts/agents/agent-error.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import { healthOf } from '../../monitoring/status/cluster-health.ts';
-import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, hostOf, isServing } from '../../monitoring/status/cluster-status.ts';
 import { isInLeaderSite } from '../../monitoring/status/leader-site.ts';
 import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
@@ -43,7 +43,7 @@ export async function runFailover(
   const leader = before.members.find((member) => member.memberSlot === before.leader?.memberSlot);
   if (!leader) throw noLeader(before);
   if (leader === target) return `${target.name} leads.`;
-  const host = hostNameOf(before, leader.hostId);
+  const host = hostOf(before, leader);
   const handOver = { hostId: leader.hostId, host, step: HAND_OVER };
   run.announce([handOver, CONFIRM]);
   const began = port.clock();
@@ -118,7 +118,7 @@ async function transfer(port: NodePort, run: OperationRun, at: Transfer): Promis
   const { clusterId, leader, target } = at;
   let from = leader;
   for (let attempt = 1; ; attempt += 1) {
-    const host = hostNameOf(port.status(clusterId), from.hostId);
+    const host = hostOf(port.status(clusterId), from);
     const outcome = await askToHandOver(
       port,
       { ...from, host },
@@ -141,7 +141,7 @@ async function transfer(port: NodePort, run: OperationRun, at: Transfer): Promis
 function moved(port: NodePort, clusterId: string, { nodeId, name, hostId }: MemberStatus): FailureError {
   return new FailureError({
     kind: 'notLeader',
-    host: hostNameOf(port.status(clusterId), hostId),
+    host: hostOf(port.status(clusterId), { hostId }),
     command: commandOf(nodeId),
     message: `${name} is no longer the leader: leadership moved in the meantime.`,
     nextStep: 'Check which node is the leader now, then try again.',
@@ -176,10 +176,6 @@ function commandOf(nodeId: string): string {
   return `synod-node agent: transferLeadership ${nodeId}`;
 }
 
-function hostNameOf({ hosts }: ClusterStatus, hostId: string): string {
-  return hosts.get(hostId)?.name ?? hostId;
-}
-
 /**
  * Waits until a quorum follows the target under a higher ballot than that of the `last` leader asked, who may have led again
  * between two attempts; returns that ballot. Throws FailureError.
@@ -189,8 +185,7 @@ async function confirm(
   run: OperationRun,
   at: { clusterId: string; target: string; last: Led },
 ): Promise<number> {
-  let ballot = 0;
-  await run.step(CONFIRM, async () => {
+  const confirmed = await run.step(CONFIRM, async () => {
     const wait = { clusterId: at.clusterId, timeoutMs: limitMs.election, signal: run.signal };
     const isNew = ({ memberSlot, ballot }: Led) => ballot > at.last.ballot && memberSlot !== at.last.memberSlot;
     const found = await follow(port, wait, (status) =>
@@ -199,13 +194,10 @@ async function confirm(
     const status = found?.status ?? port.status(at.clusterId);
     const target = memberOf(status, at.target);
     if (found?.leader.memberSlot !== target.memberSlot) throw elsewhere(status, target.name);
-    ballot = found.leader.ballot;
-    return {
-      state: 'succeeded',
-      detail: `${found.leader.believedBy} of ${found.leader.asked} nodes follow ${target.name}`,
-    };
+    const { believedBy, asked, ballot } = found.leader;
+    return { state: 'succeeded', detail: `${believedBy} of ${asked} nodes follow ${target.name}`, ballot };
   });
-  return ballot;
+  return confirmed.ballot;
 }
 
 function elsewhere(status: ClusterStatus, wanted: string): FailureError {

@@ -79,7 +79,6 @@ function healing(
       cut: [...at.left, ...silent],
       impairments: impairmentsOf(staying),
     },
-    interruptionMs: 0,
     quorumBackMs: electionMs(status),
     undo: 'Inject it again.',
   };

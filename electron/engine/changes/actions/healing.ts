@@ -3,20 +3,22 @@
  * unreachable node stays `unknown` until its deadline has certainly passed. Finally the operation waits for the cut
  * links to carry messages again, and names the nodes for which they do not.
  */
+
 import type { ActiveFault, Link } from '../../../../cluster-node/contract/fault.ts';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { FaultView } from '../../../contract/model.ts';
 import { isolate } from '../../../contract/partitions.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
 import { isOpenCommand } from '../../monitoring/faults/command-view.ts';
-import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
+import { clusterStatusOf, hostOf } from '../../monitoring/status/cluster-status.ts';
 import { CutLinks } from '../../monitoring/status/links.ts';
 import { holdingFaults, type MemberDesired, type ObservedCluster } from '../../monitoring/status/observed-cluster.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { limitMs } from '../../state/failures/limits.ts';
 import { counted } from '../../state/failures/pure/wording.ts';
-import type { OperationBody, OperationRun } from '../../state/operations/operations.ts';
-import { type FaultPort, hostName } from './fault-port.ts';
+import type { OperationRun } from '../../state/operations/operations.ts';
+import type { Outcome } from '../runner/change.ts';
+import { type FaultPort } from './fault-port.ts';
 import { whyIdle } from './holders.ts';
 import { together, undoCommand, undoCommands } from './undoing.ts';
 
@@ -25,8 +27,6 @@ const HEAR = 'Wait for peers to reconnect';
 const STILL_HELD = 'stillHeld';
 /** A peer counts as connected if it was heard within this time. Heartbeats are much more frequent. */
 const HEARD_MS = 1000;
-
-type Outcome = Awaited<ReturnType<OperationBody>>;
 
 /** Body of a `faultHeal` operation on one fault. */
 export async function healFault(port: FaultPort, run: OperationRun, at: { clusterId: string; faultId: string }) {
@@ -120,7 +120,7 @@ async function healOnAll(port: FaultPort, run: OperationRun, healing: Healing): 
 }
 
 function placeOf(observed: ObservedCluster, node: MemberDesired) {
-  return { hostId: node.hostId, host: hostName(observed, node.hostId) };
+  return { hostId: node.hostId, host: hostOf(observed, node) };
 }
 
 /**

@@ -145,7 +145,6 @@ describe('faults', () => {
           faults: port,
           nodes,
           abandon: unused,
-          abandonOrder: unused,
           disarm: unused,
         },
         run,

@@ -2,16 +2,18 @@
  * Injects a fault. All affected nodes are asked in parallel to set the fault's deadline and then apply it. If one of
  * them fails, the others are healed immediately, because a partly applied fault is not the one that was requested.
  */
+
 import type { Fault, FaultLease } from '../../../../cluster-node/contract/fault.ts';
 import type { PacketAim } from '../../../../cluster-node/contract/fault-traffic.ts';
 import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import { AgentError, isOutcomeUnknown } from '../../hosts/agents/agent-error.ts';
 import type { FaultNature } from '../../monitoring/faults/pure/fault-state.ts';
+import { hostOf } from '../../monitoring/status/cluster-status.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { OperationRun, StepName } from '../../state/operations/operations.ts';
 import { newId } from '../../state/store/ids.ts';
-import { type FaultPort, hostName } from './fault-port.ts';
+import { type FaultPort } from './fault-port.ts';
 import { healOn } from './healing.ts';
 
 export interface Injection {
@@ -52,7 +54,7 @@ export function undoOf(ttlMs: number): string {
 }
 
 function stepOf(port: FaultPort, { clusterId, step }: Injection, { hostId }: MemberStatus): StepName {
-  return { hostId, host: hostName(port.observed(clusterId), hostId), step };
+  return { hostId, host: hostOf(port.observed(clusterId), { hostId }), step };
 }
 
 async function injectOnAll(

@@ -18,18 +18,12 @@ export function onNode(status: ClusterStatus, nodeId: string, draft: (member: Me
   return member ? draft(member) : refused(status, noSuchNode(status, nodeId));
 }
 
-/** Empty if there is no such node. */
-export function nodeWithId({ members }: ClusterStatus, nodeId: string): MemberStatus[] {
-  return members.filter((member) => member.nodeId === nodeId);
-}
-
 export function noSuchNode(status: ClusterStatus, nodeId: string): string {
   return `There is no node ${nodeId} in ${status.cluster.name}.`;
 }
 
 export function refused(status: ClusterStatus, reason: string): Draft {
-  const after = connectivityNow(status);
-  return { refusals: [reason], warnings: [], runs: [], after, interruptionMs: 0, quorumBackMs: null, undo: null };
+  return { refusals: [reason], warnings: [], runs: [], after: connectivityNow(status) };
 }
 
 export function nameOf({ members }: ClusterStatus, nodeId: string): string {

@@ -5,7 +5,7 @@ import { formatDuration, listed } from '../../../../cluster-node/contract/wordin
 import { isolate } from '../../../contract/partitions.ts';
 import { type FaultNature, mustBite } from '../../monitoring/faults/pure/fault-state.ts';
 import { partitionTitle } from '../../monitoring/faults/pure/fault-title.ts';
-import { type ClusterStatus, clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, clusterStatusOf, namesIn } from '../../monitoring/status/cluster-status.ts';
 import { availabilityAt, type Connectivity, connectivityNow } from '../../monitoring/status/connectivity.ts';
 import { CutLinks, reachOf } from '../../monitoring/status/links.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
@@ -113,7 +113,6 @@ function consequence(status: ClusterStatus, { links, ttlMs }: ActionOf<'partitio
     }),
     after,
     interruptionMs: leaderLosesQuorum(status, after) ? electionMs(status) : 0,
-    quorumBackMs: null,
     undo: `Heal it. The nodes heal it by themselves after ${formatDuration(ttlMs)}, with or without this console.`,
     actsIn: 'node',
     cutLinks: [...links],
@@ -129,7 +128,7 @@ function partitionRefusals(status: ClusterStatus, links: readonly Link[], holder
   const loose = links.filter(({ from, to }) => !holding.has(from) && !holding.has(to));
   if (loose.length === 0) return [];
   return [
-    `Cannot cut ${listed(loose.map(({ from, to }) => `${nameOfSlot(status, from)} → ${nameOfSlot(status, to)}`))}: neither end is running and reachable.`,
+    `Cannot cut ${listed(loose.map(({ from, to }) => `${namesIn(status)(from)} → ${namesIn(status)(to)}`))}: neither end is running and reachable.`,
   ];
 }
 
@@ -158,7 +157,7 @@ function unfollowedWarning(status: ClusterStatus, after: Connectivity): string[]
   for (const one of connected) for (const other of reachOf(one, after.alive, links)) connected.add(other);
   const idle = after.alive.filter((slot) => !working.includes(slot));
   const sentence = (slots: number[], ofOne: string, ofSeveral: string): string[] => {
-    const names = listed(slots.map((slot) => nameOfSlot(status, slot)));
+    const names = listed(slots.map(namesIn(status)));
     return slots.length === 0 ? [] : [`${names} ${slots.length === 1 ? ofOne : ofSeveral}`];
   };
   const relayed = idle.filter((slot) => connected.has(slot));
@@ -174,7 +173,7 @@ function unfollowedWarning(status: ClusterStatus, after: Connectivity): string[]
 }
 
 function droppedAt(links: readonly Link[], self: number, status: ClusterStatus): string {
-  const names = (slots: number[]) => listed(slots.map((slot) => nameOfSlot(status, slot)));
+  const names = (slots: number[]) => listed(slots.map(namesIn(status)));
   const out = links.filter((link) => link.from === self).map((link) => link.to);
   const into = links.filter((link) => link.to === self).map((link) => link.from);
   const parts = [
@@ -182,8 +181,4 @@ function droppedAt(links: readonly Link[], self: number, status: ClusterStatus):
     ...(into.length > 0 ? [`what it receives from ${names(into)}`] : []),
   ];
   return parts.join(' and ');
-}
-
-function nameOfSlot(status: ClusterStatus, slot: number): string {
-  return status.members.find((member) => member.memberSlot === slot)?.name ?? `member ${slot}`;
 }

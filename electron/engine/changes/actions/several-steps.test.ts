@@ -1,15 +1,15 @@
 /** How the runner carries out the steps of an action. No action has several yet, so a restart gets those of the test. */
+
 import { expect, it, onTestFinished } from 'vitest';
 import type { Action } from '../../../contract/actions.ts';
 import { nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
 import { unfinishedOf } from '../../monitoring/status/unfinished.ts';
-import type { ClusterKeys } from '../../state/certificates/cluster-keys.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { abandonIn } from '../members/leftovers.ts';
 import type { Outcome, RunnerContext } from '../runner/change.ts';
 import { presentFacts } from '../runner/consent.ts';
 import { fleetContext } from '../runner/fleet-under-test.ts';
+import { noteAbandoned } from '../runner/progress.ts';
 import type { ActionStep } from './action-kind.ts';
 import { type ActionContext, beginAction, previewAction } from './actions.ts';
 import { ScriptedCluster } from './cluster-under-test.ts';
@@ -107,12 +107,11 @@ it('the same action shows and does only what an interrupted one has left, and al
 
 it('the status offers to continue or abandon an interrupted action', async () => {
   const { parts, nodes, act } = await interrupted();
-  const storedChange = parts.store.getUnfinishedChange(clusterId);
-  expect(unfinishedOf({ ...nodes.status(), storedChange })).toMatchObject([
+  const storedChanges = parts.store.listUnfinishedChanges(clusterId);
+  expect(unfinishedOf({ ...nodes.status(), storedChanges })).toMatchObject([
     { advice: { remedies: [{ kind: 'continueChange', action: restart }, { kind: 'abandonChange' }] } },
   ]);
-  parts.store.putCluster = () => undefined;
-  await abandonIn({ store: parts.store, keys: {} as ClusterKeys }, clusterId, []);
+  noteAbandoned(parts, parts.store.cluster(clusterId), unfinishedOf({ ...nodes.status(), storedChanges }));
   expect((await act(restart)).outcome).toBe('One. Two. Three.');
 });
 

@@ -5,12 +5,11 @@ import type { NodePort } from '../../monitoring/live/node-port.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
-import { limitMs } from '../../state/failures/limits.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import type { Outcome } from '../runner/change.ts';
 import { nodePart } from '../runner/conflicts.ts';
-import { follow, memberOf } from '../runner/follow.ts';
+import { awaitReports, memberOf } from '../runner/follow.ts';
 import { joinOutcomes } from '../runner/outcomes.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import { catchUp } from './catch-up.ts';
@@ -30,12 +29,7 @@ export const nodeStart: ActionKind<ActionOf<'nodeStart'>> = {
   already: (status, { nodeId }) => runsAlready(status, nodeId),
   consequence: (status, { nodeId }) => consequence(status, [nodeId]),
   touches: ({ nodeId }) => ({ changes: [nodePart(nodeId)] }),
-  run: async ({ nodes }, run, action) => {
-    const began = beginning(nodes, action);
-    run.announce([onHost(began, 'Start'), onHost(began, 'Catch up')]);
-    await serve(nodes, run, { began, step: 'Start', call: 'start', wanted: 'running' });
-    return catchUp(nodes, run, { began, exceptPid: null, what: 'runs' });
-  },
+  run: ({ nodes }, run, { clusterId, nodeId }) => startSeveral(nodes, run, { clusterId, nodeIds: [nodeId] }),
 };
 
 export const nodesStart: ActionKind<ActionOf<'nodesStart'>> = {
@@ -88,8 +82,6 @@ function start(status: ClusterStatus, members: readonly MemberStatus[]): Draft {
       unheard: now.unheard.filter((memberSlot) => !started.includes(memberSlot)),
     },
     onlyStarts: true,
-    interruptionMs: 0,
-    quorumBackMs: null,
     undo: `Stop ${listed(members.map(({ name }) => name))}.`,
   };
 }
@@ -97,7 +89,7 @@ function start(status: ClusterStatus, members: readonly MemberStatus[]): Draft {
 async function startSeveral(
   port: NodePort,
   run: OperationRun,
-  { clusterId, nodeIds }: ActionOf<'nodesStart'>,
+  { clusterId, nodeIds }: Omit<ActionOf<'nodesStart'>, 'kind'>,
 ): Promise<Outcome> {
   const nodes = nodeIds.map((nodeId) => beginning(port, { clusterId, nodeId }));
   run.announce(nodes.flatMap((began) => [onHost(began, 'Start'), onHost(began, 'Catch up')]));
@@ -106,8 +98,8 @@ async function startSeveral(
   );
   const started = nodes.filter((_, at) => starts[at]?.status === 'fulfilled');
   // Waits for all of them. Otherwise the first one would report a missing quorum while the others are starting.
-  const wait = { clusterId, timeoutMs: limitMs.reports, signal: run.signal };
-  await follow(port, wait, (status) => started.every(({ nodeId }) => memberOf(status, nodeId).alive) || null);
+  const isUp = (status: ClusterStatus) => started.every(({ nodeId }) => memberOf(status, nodeId).alive);
+  if (nodes.length > 1) await awaitReports(port, { clusterId, signal: run.signal }, isUp);
   const outcomes = await Promise.all(
     started.map((began) => catchUp(port, run, { began, exceptPid: null, what: 'runs' })),
   );

@@ -2,10 +2,10 @@
 
 import { type CommandView, isOpenCommand } from '../../monitoring/faults/command-view.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import type { OperationBody, OperationRun } from '../../state/operations/operations.ts';
+import type { OperationRun } from '../../state/operations/operations.ts';
+import type { Outcome } from '../runner/change.ts';
+import { joinOutcomes } from '../runner/outcomes.ts';
 import type { FaultPort } from './fault-port.ts';
-
-type Outcome = Awaited<ReturnType<OperationBody>>;
 
 /** Throws FailureError `stillHeld` if the undo fails. */
 export async function undoCommand(port: FaultPort, run: OperationRun, fault: CommandView): Promise<Outcome> {
@@ -53,6 +53,5 @@ export function together(results: readonly PromiseSettledResult<Outcome>[]): Out
     if (result.status === 'rejected') throw result.reason;
     return result.value;
   });
-  const outcome = outcomes.map((one) => (typeof one === 'string' ? one : one.outcome)).join(' ');
-  return outcomes.every((one) => typeof one === 'string') ? outcome : { state: 'unknown', outcome };
+  return joinOutcomes(outcomes);
 }

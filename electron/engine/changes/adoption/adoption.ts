@@ -280,7 +280,7 @@ function keep(
     lifecycle: lifecycleAfter(record),
   };
   store.transaction(() => {
-    store.putUnfinishedChange(clusterId, null);
+    store.putUnfinishedChanges(clusterId, []);
     store.putCluster(cluster);
     for (const { nodeId } of store.listNodes(clusterId)) if (!hostIds.has(nodeId)) store.removeMember(nodeId);
     for (const { host: _, ...member } of record.members) {

@@ -1,4 +1,5 @@
 /** Which intermediate signs after a replacement of certificates, and whether the order can bring it. */
+
 import type { RotateOrder } from '../../../contract/certificates.ts';
 import { EMPTY_TRUST } from '../../state/certificates/client-trust.ts';
 import { refuseWhatGoRefuses } from '../../state/certificates/go-rules.ts';
@@ -7,7 +8,9 @@ import { namesForClients, namesInEffect } from '../../state/certificates/names.t
 import type { Round } from '../../state/certificates/next-round.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { objections } from '../../state/failures/pure/advice.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
 import type { ClusterWork } from '../install/cluster/rollout.ts';
+import type { ClusterContext } from '../install/host/context.ts';
 import { refusedBy } from '../runner/admission.ts';
 import { earlierReleases } from './trust-change.ts';
 
@@ -18,8 +21,10 @@ interface Asked {
 }
 
 /** null: the cluster's own authority. Changes nothing. Throws FailureError `notFound`, `badCa`, `caCannotSign`, `refused`. */
-export async function nextIssuer(work: ClusterWork, asked: Asked): Promise<Issuer | null> {
-  const { parts, cluster } = work;
+export async function nextIssuer(
+  { parts, cluster }: { parts: ClusterContext; cluster: StoredCluster },
+  asked: Asked,
+): Promise<Issuer | null> {
   const { ca } = asked.order;
   const keys = parts.keysOf(cluster.clusterId);
   const nowUnixMs = parts.clock();

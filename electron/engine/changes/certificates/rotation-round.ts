@@ -14,10 +14,10 @@ import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { advice, asNextStep, nextStepOf } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { type CertificateHosts, installCertificates } from '../install/cluster/certificate-hosts.ts';
-import { explained, type NodeOnHost, type Recipients, reachedOf } from '../install/cluster/node-files.ts';
+import { type NodeOnHost, type Recipients, reachedOf } from '../install/cluster/node-files.ts';
 import type { ClusterStep, ClusterWork, ProvisioningParts } from '../install/cluster/rollout.ts';
 import type { Change } from '../runner/change.ts';
-import { midway } from '../runner/outcomes.ts';
+import { explained, midway } from '../runner/outcomes.ts';
 
 /** `keptFormer`: the nodes trust this console's authority beside one whose key is not here. */
 type Ending = 'renewed' | 'replaced' | 'paused' | 'keptFormer';

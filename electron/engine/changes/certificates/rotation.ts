@@ -2,10 +2,13 @@
  * Replaces a cluster's certificates, in whatever state it is. This change checks the order and completes the keys on this
  * computer. Then it runs one or two rounds (`rotation-round.ts`), each planned from the keys as they are by then.
  */
+
 import { isMajority } from '../../../../cluster-node/contract/configuration.ts';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { RotateOrder } from '../../../contract/certificates.ts';
+import type { Remedy } from '../../../contract/remedies.ts';
 import { noAuthorityKey } from '../../state/certificates/cluster-keys.ts';
+import type { Issuer } from '../../state/certificates/issuer.ts';
 import { namesInEffect } from '../../state/certificates/names.ts';
 import { type KeysCondition, nextRound } from '../../state/certificates/next-round.ts';
 import { whenSuperseded } from '../../state/certificates/pure/keys-state.ts';
@@ -15,8 +18,9 @@ import { keepNodeKeys } from '../adoption/adopted-keys.ts';
 import { findOnHost } from '../adoption/found-on-host.ts';
 import { certificateHosts, checkClocks } from '../install/cluster/certificate-hosts.ts';
 import { type NodeFacts, observeNodes, type Recipients, reachedOf } from '../install/cluster/node-files.ts';
+import { readRecord } from '../install/cluster/phases.ts';
 import type { ClusterStep, ProvisioningParts } from '../install/cluster/rollout.ts';
-import { runsOf } from '../runner/admission.ts';
+import { refusalBy, runsOf } from '../runner/admission.ts';
 import type { Change } from '../runner/change.ts';
 import { unfinishedChange } from '../runner/conflicts.ts';
 import { runNested } from '../runner/runner.ts';
@@ -36,6 +40,8 @@ export interface RotationFacts extends NodeFacts {
   readonly needsRepair: boolean;
   /** Names of the nodes that are known to load certificates only at their start. */
   readonly earlier?: readonly string[];
+  /** The intermediate that signs afterwards, or why it cannot. */
+  readonly next?: Issuer | FailureError | null;
 }
 
 /**
@@ -49,10 +55,11 @@ export const rotation: Change<Order, RotationFacts, ProvisioningParts> = {
     outline: async (parts, order) => ({
       ...rotation.plan(order, await rotation.observe(parts, order)),
       refusals: [],
-      steps: [{ title: 'Read the record', risk: 'none', run: ({ claim }) => claim.look() }],
+      steps: [readRecord],
     }),
   },
-  async observe(parts, { clusterId }) {
+  async observe(parts, order) {
+    const { clusterId } = order;
     const { dates, clock, keysOf } = parts;
     const { cluster, nodes } = observeNodes(parts, clusterId);
     const { certificates, isSuperseded } = await keysOf(clusterId).authorityHere();
@@ -62,7 +69,10 @@ export const rotation: Change<Order, RotationFacts, ProvisioningParts> = {
     const earlier = parts.nodes
       .status(clusterId)
       .members.flatMap(({ name, sample }) => (sample !== null && sample.certificates === undefined ? name : []));
-    return { cluster, nodes, keys, earlier, hasCertificates: certificates.length > 0, isSuperseded, needsRepair };
+    const hasCertificates = certificates.length > 0;
+    const issuer = nextIssuer({ parts, cluster }, { order, round: roundOf(order, keys), hasKey: keys.hasKey });
+    const next = (await refusalBy(issuer)) ?? (await issuer);
+    return { cluster, nodes, keys, earlier, hasCertificates, isSuperseded, needsRepair, next };
   },
   plan(order, facts) {
     const { cluster, nodes, keys, needsRepair } = facts;
@@ -70,7 +80,9 @@ export const rotation: Change<Order, RotationFacts, ProvisioningParts> = {
     const progress: Progress = { hosts: certificateHosts(nodes), renewed: new Set(), ending: 'renewed' };
     const isFinished = order.finish && keys.former === 'none' && keys.rotation === null && order.ca === undefined;
     const isLost = order.authority && !keys.hasKey;
-    const refusal = refusalOf(order, facts);
+    const { next = null } = facts;
+    const refusal = refusalOf(order, facts) ?? (next instanceof FailureError && !isFinished ? next : null);
+    if (order.ca !== undefined && !(next instanceof FailureError)) progress.issuer = next;
     return {
       kind: 'certificatesRotate',
       title: isLost ? `Replace the CA of ${name} without its key` : `Replace the certificates of ${name}`,
@@ -79,6 +91,7 @@ export const rotation: Change<Order, RotationFacts, ProvisioningParts> = {
       unfinished: needsRepair && cluster.lifecycle !== 'destroying' ? 'judged' : undefined,
       refusals: refusal ? [refusal] : [],
       touches: { changes: ['nodes', 'leader'] },
+      resume: { order: { kind: remedyKindOf(order), cluster: name } },
       lock: 'some',
       steps: isFinished || refusal ? [] : [...preparation(order, keys, progress), ...rounds(order, facts, progress)],
       outcome: (work) =>
@@ -88,6 +101,11 @@ export const rotation: Change<Order, RotationFacts, ProvisioningParts> = {
     };
   },
 };
+
+function remedyKindOf({ authority, hold, finish }: Order): Remedy['kind'] {
+  if (hold) return 'replaceAuthority';
+  return finish ? 'finishAuthority' : authority ? 'continueAuthority' : 'rotateCertificates';
+}
 
 function refusalOf(order: Order, { cluster, keys, hasCertificates, isSuperseded }: RotationFacts): FailureError | null {
   const { hasKey, rotation: begun, isExpired } = keys;
@@ -128,19 +146,13 @@ function refusalOf(order: Order, { cluster, keys, hasCertificates, isSuperseded 
   });
 }
 
+const roundOf = ({ authority, finish = false }: Order, keys: KeysCondition) => nextRound(keys, { authority, finish });
+
 function preparation(order: Order, keys: KeysCondition, progress: Progress): ClusterStep[] {
   const { hosts } = progress;
   const { hasKey, validAuthority, former } = keys;
-  const round = nextRound(keys, { authority: order.authority, finish: order.finish ?? false });
+  const round = roundOf(order, keys);
   const isChosen = order.authority && validAuthority !== null && (round === 'newAuthority' || round === 'renew');
-  const checkIssuer: ClusterStep = {
-    title: 'Check the intermediate',
-    risk: 'none',
-    async run(work) {
-      const issuer = await nextIssuer(work, { order, round, hasKey });
-      if (order.ca !== undefined) progress.issuer = issuer;
-    },
-  };
   const takeIssuer: ClusterStep = {
     title: 'Put the intermediate in place',
     risk: 'changesHost',
@@ -148,7 +160,6 @@ function preparation(order: Order, keys: KeysCondition, progress: Progress): Clu
     run: (work) => bringIssuer(work, progress.issuer ?? null),
   };
   return [
-    checkIssuer,
     checkClocks(hosts, round === 'renew' ? validAuthority : null),
     ...(isChosen ? [refuseMinority(hosts)] : []),
     ...(!hasKey || former !== 'none' ? [fetchNodeKeys(hosts)] : []),

@@ -2,6 +2,7 @@
  * Changes which clients a cluster admits: further authorities, and revoked certificates. The change is wanted state, so
  * an apply brings it to hosts that were left out. Nodes also tell each other what is revoked.
  */
+
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { TrustChange, TrustQuestion } from '../../../contract/cas.ts';
 import type { Preview } from '../../../contract/preview.ts';
@@ -10,7 +11,6 @@ import { EMPTY_TRUST, planTrust, type TrustPlan } from '../../state/certificates
 import { noAuthorityKey } from '../../state/certificates/cluster-keys.ts';
 import { readNotes } from '../../state/certificates/key-notes.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import { limitMs } from '../../state/failures/limits.ts';
 import {
   type Advice,
   advice,
@@ -22,12 +22,13 @@ import {
 } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { certificateHosts, installCertificates } from '../install/cluster/certificate-hosts.ts';
-import { explained, type NodeFacts, observeNodes, type Recipients, sayLeftOut } from '../install/cluster/node-files.ts';
+import { type NodeFacts, observeNodes, type Recipients, sayLeftOut } from '../install/cluster/node-files.ts';
 import type { ClusterStep, ClusterWork, ProvisioningParts } from '../install/cluster/rollout.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { planChange, previewOfPlan } from '../runner/admission.ts';
 import type { Change, Looking } from '../runner/change.ts';
-import { follow } from '../runner/follow.ts';
+import { awaitReports } from '../runner/follow.ts';
+import { explained } from '../runner/outcomes.ts';
 
 const BRING = 'The nodes get the change while they run.';
 
@@ -102,12 +103,10 @@ function refusalsOf({ cluster: { name }, authority, earlier }: Facts): readonly 
 
 /** Nodes of earlier releases would ignore the file, and go on admitting a revoked certificate. */
 export async function earlierReleases(parts: ClusterContext, cluster: StoredCluster): Promise<Advice[]> {
-  const { clusterId, name, releaseVersion, lifecycle, trust } = cluster;
+  const { name, releaseVersion, lifecycle, trust } = cluster;
   if (trust !== undefined) return [];
   if (lifecycle === 'provisioned' && releaseVersion === parts.resources.nodeBundleVersion) return [];
-  const wait = { clusterId, timeoutMs: limitMs.reports, signal: new AbortController().signal };
-  await follow(parts.nodes, wait, (now) => (now.members.every(({ sample }) => sample !== null) ? now : null));
-  const { members } = parts.nodes.status(clusterId);
+  const { members } = await awaitReports(parts.nodes, cluster, (now) => now.members.every(({ sample }) => sample));
   const isEarlier = ({ sample }: (typeof members)[number]) =>
     sample === null ? lifecycle !== 'provisioned' : sample.certificates?.revoked === undefined;
   const earlier = members.every(({ sample }) => sample === null) ? members : members.filter(isEarlier);

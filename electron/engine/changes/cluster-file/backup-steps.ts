@@ -1,4 +1,5 @@
 /** The section `backups` of a cluster file. */
+
 import {
   type BackupSettings,
   DEFAULT_KEEP,
@@ -12,19 +13,12 @@ import {
   showKeep,
 } from '../../../contract/scheduled-backups.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import type { StoredCluster } from '../../state/store/records.ts';
 import { backupSettings, checkBackupChange, withBackups } from '../clusters/backup-settings.ts';
 import { NO_DUTIES, storedDuties, type WantedDuties } from '../install/cluster/duties.ts';
 import { canonicalJson } from '../install/plan/canonical-json.ts';
-import type { NamedFiles } from './named-files.ts';
+import type { Given } from './alert-steps.ts';
 import { beginPart, clusterIdOf, type FileReader, type Step } from './parts.ts';
 import type { ReadFile } from './read-file.ts';
-
-interface Given {
-  readonly read: ReadFile;
-  readonly files: NamedFiles;
-  readonly cluster: StoredCluster | null;
-}
 
 /** They follow the steps that make the cluster. Throws FailureError `badClusterFile`. */
 export async function backupSteps(parts: FileReader, given: Given): Promise<Step[]> {

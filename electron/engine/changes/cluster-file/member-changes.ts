@@ -1,4 +1,5 @@
 /** Which changes of members lead from the present nodes to the wanted ones, and in which order. Pure. */
+import type { StoredMember } from '../../state/store/records.ts';
 
 /** What the file says of a host's node. null ports: any. */
 export interface WantedNode {
@@ -8,10 +9,7 @@ export interface WantedNode {
   readonly dataFolder: string | null;
 }
 
-export interface PresentNode extends WantedNode {
-  readonly nodeId: string;
-  readonly name: string;
-  readonly memberSlot: number;
+export interface PresentNode extends WantedNode, Pick<StoredMember, 'nodeId' | 'name' | 'memberSlot'> {
   /** `outside`: it has not joined yet. `removed`: only its files are left. `former`: a recovery has left it behind. */
   readonly standing: 'voter' | 'learner' | 'outside' | 'removed' | 'former';
   readonly works: boolean;

@@ -53,17 +53,11 @@ function presentNodes({ store, hosts }: FileReader, { hosts: wanted, status, quo
   const members = store.listNodes(clusterId);
   return members
     .toSorted((a, b) => a.memberSlot - b.memberSlot)
-    .map(({ nodeId, name, memberSlot, hostId, peerPort, clientPort, dataFolder, moving, former }) => ({
-      nodeId,
-      name,
-      memberSlot,
-      peerPort,
-      clientPort,
-      dataFolder,
-      moving,
+    .map(({ hostId, former, ...member }) => ({
+      ...member,
       host: wanted.find(({ stored }) => stored?.hostId === hostId)?.entry.name ?? hosts.get(hostId).name,
-      standing: former ? 'former' : (status.members.find((one) => one.nodeId === nodeId)?.standing ?? 'removed'),
-      works: quorum.working.includes(memberSlot),
+      standing: former ? 'former' : (status.members.find((one) => one.nodeId === member.nodeId)?.standing ?? 'removed'),
+      works: quorum.working.includes(member.memberSlot),
       isReachable: hosts.isReachable(hostId),
     }));
 }

@@ -1,5 +1,5 @@
 /** Plans the way from the present state, whichever it is, to what a file says. Changes nothing. */
-import { createHash } from 'node:crypto';
+
 import { type ClusterFile, entryOfSetting } from '../../../contract/cluster-file-format.ts';
 import type { FilePlan, GivenFile } from '../../../contract/cluster-files.ts';
 import { changedSettings } from '../../../contract/settings.ts';
@@ -7,6 +7,7 @@ import { emptySite } from '../../monitoring/status/leader-site.ts';
 import { plannedSurvival, risksIn } from '../../monitoring/status/survival.ts';
 import { remediesOf } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
+import { sha256 } from '../install/host/look.ts';
 import { canonicalJson } from '../install/plan/canonical-json.ts';
 import { alertSteps } from './alert-steps.ts';
 import { backupSteps } from './backup-steps.ts';
@@ -117,6 +118,6 @@ export function showPlan(facts: FileFacts): FilePlan {
     warnings: [...new Set(objections.flatMap((one) => one.warnings ?? []))],
     losses: [...new Set(objections.flatMap((one) => one.losses ?? []))],
     ...remediesOf(objections),
-    hash: refusals.length > 0 ? null : createHash('sha256').update(canonicalJson(agreed)).digest('hex').slice(0, 16),
+    hash: refusals.length > 0 ? null : sha256(canonicalJson(agreed)).slice(0, 16),
   };
 }

@@ -1,4 +1,5 @@
 /** The steps that bring an existing cluster to its file: changes of members, and an apply for everything else. */
+
 import type { ClusterFile } from '../../../contract/cluster-file-format.ts';
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import { labelOf } from '../../../contract/labels.ts';
@@ -6,7 +7,8 @@ import { hasRestarts } from '../../../contract/plan.ts';
 import { type ClusterStatus, isServing } from '../../monitoring/status/cluster-status.ts';
 import { lacksItsData } from '../../monitoring/status/lost-quorum.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
-import { orderBeforeApply, unfinishedGeneration } from '../../monitoring/status/unfinished-order.ts';
+import { orderInTheWay } from '../../monitoring/status/unfinished.ts';
+import { unfinishedGeneration } from '../../monitoring/status/unfinished-order.ts';
 import { hasUnrecordedMembers, sayUnmanaged } from '../../monitoring/status/unmanaged.ts';
 import { limitMs } from '../../state/failures/limits.ts';
 import { type Advice, advice, failureAsAdvice, objections } from '../../state/failures/pure/advice.ts';
@@ -88,7 +90,7 @@ function unchangeable({ operations, store, nodes }: FileReader, { file, hosts, c
   const { name, clusterId, place } = cluster;
   const conflicts = conflictRefusals(operations, { cluster });
   if (conflicts.length > 0) return conflicts;
-  const unfinished = orderBeforeApply(nodes.status(clusterId));
+  const unfinished = orderInTheWay(nodes.status(clusterId), 'clusterCreate');
   if (unfinished !== null) return [unfinished];
   const otherPlace = `"place" cannot change: ${name} has ${place}, and the file says ${file.place}. Restore a backup as a new cluster instead.`;
   const refusals = file.place === place ? [] : [advice(otherPlace, { kind: 'restoreBackup' })];

@@ -1,7 +1,7 @@
 /** Changes to what this console stores about clusters. They change no host, and are recorded in the audit log. */
 import type { ConfigureRequest } from '../../../contract/clusters.ts';
 import { changedSettings, describeSettings } from '../../../contract/settings.ts';
-import { orderBeforeApply } from '../../monitoring/status/unfinished-order.ts';
+import { orderInTheWay } from '../../monitoring/status/unfinished.ts';
 import { objections } from '../../state/failures/pure/advice.ts';
 import { endpointOf, reconfigured, type StoredCluster } from '../../state/store/records.ts';
 import { unsignableNames } from '../install/cluster/planned-cas.ts';
@@ -22,7 +22,7 @@ export async function configure(parts: ClusterContext, wanted: ConfigureRequest,
   const put = () => {
     const cluster = store.cluster(clusterId);
     refuseConflict(operations, { cluster, askedBy });
-    refuseBeside(orderBeforeApply(nodes.status(clusterId)));
+    refuseBeside(orderInTheWay(nodes.status(clusterId), 'clusterCreate'));
     const settings = changedSettings(cluster.settings, change);
     const changed = reconfigured(cluster, { heartbeatMs, electionTimeoutMs, settings });
     store.putCluster(changed);

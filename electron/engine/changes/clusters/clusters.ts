@@ -1,9 +1,10 @@
 /** Completes the context of all changes of clusters, and connects what the runner needs from the folders above it. */
 
 import type { HostContext } from '../../hosts/registry/context.ts';
+import type { Unfinished } from '../../monitoring/status/unfinished.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
+import type { StoredCluster } from '../../state/store/records.ts';
 import { abandonment } from '../generations/abandon.ts';
-import { abandonDestruction } from '../install/cluster/removal.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
 import type { ApplyContext } from '../install/host/context.ts';
 import { recallLeft } from '../members/returned-host.ts';
@@ -12,6 +13,7 @@ import { keepKnownRecord } from '../record/known-records.ts';
 import { OperationLock } from '../record/operation-lock.ts';
 import { refuseWhileHeld } from '../record/shared-record.ts';
 import type { Outcome } from '../runner/change.ts';
+import { noteAbandoned } from '../runner/progress.ts';
 import { runChange } from '../runner/runner.ts';
 
 export function provisioningParts(parts: ApplyContext): ProvisioningParts {
@@ -33,10 +35,32 @@ export function recallReturningHosts({ store, hosts }: HostContext): void {
   });
 }
 
-/** Abandons an unfinished destruction, or else restore or recovery, as part of `run`. Returns the outcome. */
-export async function abandonOrder(parts: ProvisioningParts, clusterId: string, run: OperationRun): Promise<Outcome> {
-  const { lifecycle, order } = parts.store.cluster(clusterId);
-  if (lifecycle === 'destroying') return runChange(parts, abandonDestruction, { order: { clusterId }, run });
-  if (!order) return 'Nothing is left to abandon.';
-  return await runChange(parts, abandonment, { order: { clusterId, order, signal: run.signal }, run });
+/** A restore or recovery is taken back on the hosts, as part of `run`, with an outcome. The others only change the desired state. */
+export async function abandonChanges(
+  parts: ProvisioningParts,
+  { clusterId, given }: { clusterId: string; given: readonly Unfinished[] },
+  run: OperationRun,
+): Promise<Outcome | null> {
+  const { store, keysOf } = parts;
+  const has = (wanted: Unfinished['kind']) => given.some(({ kind, ifAbandoned }) => kind === wanted && ifAbandoned);
+  const { order } = store.cluster(clusterId);
+  if (order && has('reseed'))
+    return runChange(parts, abandonment, { order: { clusterId, order, signal: run.signal }, run });
+  const members = store.listMembers(clusterId);
+  if (has('certificates')) await keysOf(clusterId).giveUpRotation(members.map(({ nodeId }) => nodeId));
+  store.transaction(() => {
+    for (const member of members)
+      if (given.some(({ nodeId }) => nodeId === member.nodeId))
+        store.putMember({ ...member, isLeaving: true, isAbandoned: true });
+    const before = store.cluster(clusterId);
+    const cluster: StoredCluster = {
+      ...before,
+      ...(has('settings') && { ...before.lastApplied, lastApplied: undefined }),
+      ...(has('certificates') && { lifecycle: 'incomplete' }),
+      ...(has('destruction') && { lifecycle: before.beforeDestroy ?? 'incomplete', beforeDestroy: undefined }),
+    };
+    store.putCluster(cluster);
+    noteAbandoned(parts, cluster, given);
+  });
+  return null;
 }

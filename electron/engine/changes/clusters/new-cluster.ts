@@ -81,7 +81,7 @@ function observeNew(parts: ClusterContext, { draft, name }: PlanRecord): NewFact
   if (draft === null) throw new Error(`the plan of ${name} makes no cluster`);
   const { cluster, members } = clusterOfDraft(parts, draft);
   const placed = members.map(({ hostId }) => hosts.get(hostId));
-  return { before: cluster, wanted: cluster, members, hosts: placed, ca: draft.ca, inTheWay: null, nowUnixMs: clock() };
+  return { before: cluster, wanted: cluster, members, hosts: placed, ca: draft.ca, nowUnixMs: clock() };
 }
 
 function planNew(options: ApplyOptions, facts: NewFacts): Plan<ProvisioningParts> {

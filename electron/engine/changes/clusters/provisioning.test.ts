@@ -1,16 +1,19 @@
 import { describe, expect, it } from 'vitest';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { NOW, observedExample } from '../../monitoring/status/observed-example.ts';
+import { unfinishedOf } from '../../monitoring/status/unfinished.ts';
+import type { OperationRun } from '../../state/operations/operations.ts';
 import { type StoredCluster, storedClusterSchema } from '../../state/store/records.ts';
 import { followHost } from '../host-address/host-change.ts';
 import { nodes } from '../install/cluster/nodes-under-test.ts';
-import { abandonDestruction, destroy, previewDestruction } from '../install/cluster/removal.ts';
+import { destroy, previewDestruction } from '../install/cluster/removal.ts';
 import { restart } from '../install/cluster/restart.ts';
-import { type ClusterWork, type Rollout } from '../install/cluster/rollout.ts';
+import { type ClusterWork, type ProvisioningParts, type Rollout } from '../install/cluster/rollout.ts';
 import type { PlanRecord } from '../install/plan/plan-record.ts';
 import { runsOf } from '../runner/admission.ts';
 import { REPLACES_DATA } from '../runner/conflicts.ts';
-import { callFailure, fleetContext } from '../runner/fleet-under-test.ts';
+import { fleetContext } from '../runner/fleet-under-test.ts';
+import { abandonChanges } from './clusters.ts';
 import { create } from './new-cluster.ts';
 import { type ApplyFacts, lockIfNeeded, planApply } from './provisioning.ts';
 
@@ -23,7 +26,7 @@ const error = new Error('no');
 
 function factsOf(changed: Partial<StoredCluster> = {}): ApplyFacts {
   const before = { ...orders, ...changed };
-  return { before, wanted: { ...before, releaseVersion: 'now' }, hosts, inTheWay: null, nowUnixMs: NOW };
+  return { before, wanted: { ...before, releaseVersion: 'now' }, hosts, nowUnixMs: NOW };
 }
 
 /** Work whose store holds one cluster. */
@@ -42,7 +45,7 @@ describe('an apply', () => {
   it('makes all its checks before the first step that needs the lock of a majority', () => {
     const plan = planApply({ agreed }, factsOf());
     const firstChange = plan.steps.findIndex(({ risk }) => risk !== 'none');
-    expect(plan).toMatchObject({ lock: 'byStep', audit: { plan: 'abcd' }, refusals: [] });
+    expect(plan).toMatchObject({ lock: 'byStep', audit: { plan: 'abcd' } });
     expect(plan.steps[firstChange]?.title).toBe(lockIfNeeded.title);
     expect(titlesOf(plan).slice(0, firstChange)).toEqual(
       expect.arrayContaining([
@@ -93,14 +96,9 @@ describe('an apply', () => {
     expect(titlesOf(planApply({}, factsOf())).filter((title) => last.includes(title))).toEqual(last);
   });
 
-  it('is kept out by an unfinished order', () => {
-    const plan = planApply({}, { ...factsOf(), inTheWay: 'Destroy it again.' });
-    expect(callFailure(plan)).toMatchObject({ kind: 'unfinishedChange', nextStep: 'Destroy it again.' });
-  });
-
   it.for([
     [true, 'ends'],
-    [false, 'judged'],
+    [false, undefined],
   ] as const)('finishes a stored order only if its generation has served: %s', ([hasServed, unfinished]) => {
     const generation = { number: 2, startedAtUnixMs: NOW };
     const begun = { generation, order: { generation, command: { kind: 'recover' } }, beginnings: [{ hasServed }] };
@@ -201,18 +199,17 @@ describe('a destruction', () => {
   it.for([
     ['provisioned', 'provisioned'],
     [undefined, 'incomplete'],
-  ] as const)('that began at %s is abandoned to %s', ([beforeDestroy, lifecycle]) => {
-    const plan = abandonDestruction.plan({ clusterId }, { ...orders, lifecycle: 'destroying', beforeDestroy });
-    const { store, work } = workOn(plan.cluster);
-    for (const step of plan.steps) step.run(work);
-    expect(store.stored).toEqual({ ...orders, lifecycle });
+  ] as const)('that began at %s is abandoned to %s', async ([beforeDestroy, lifecycle]) => {
+    const context = fleetContext() as unknown as ProvisioningParts;
+    const cluster = { ...orders, lifecycle: 'destroying', beforeDestroy } as const;
+    context.store.putCluster(cluster);
+    const given = unfinishedOf({ ...clusterStatusOf(observedExample({ voters: 3 })), cluster });
+    await abandonChanges(context, { clusterId, given }, {} as OperationRun);
+    expect(context.store.cluster(clusterId)).toEqual({ ...orders, lifecycle });
   });
 });
 
 it('a restart makes its checks before it stops a node, under the lock of a majority', () => {
-  const { lock, steps } = restart.plan({ clusterId }, { cluster: orders, hosts: [] });
-  expect([lock, steps.map(({ risk }) => risk)]).toEqual([
-    'majority',
-    ['none', 'none', 'none', 'none', 'stopsVoter', 'none'],
-  ]);
+  const { lock, steps } = restart.plan({ clusterId }, { cluster: orders, nodes: [], done: [], pending: [] });
+  expect([lock, steps.map(({ risk }) => risk)]).toEqual(['majority', ['none', 'none', 'none', 'stopsVoter', 'none']]);
 });

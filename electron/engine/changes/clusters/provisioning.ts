@@ -2,11 +2,13 @@
  * The apply: brings a cluster's hosts to the desired state. Creating, resuming and upgrading are applies too. All hosts
  * are examined before the first change. They are examined again at the end, and only that decides about success.
  */
+
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import type { HostAddress } from '../../../contract/model.ts';
 import { hasRestarts } from '../../../contract/plan.ts';
-import { orderBeforeApply, unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
-import { type Advice, objections } from '../../state/failures/pure/advice.ts';
+import { orderInTheWay } from '../../monitoring/status/unfinished.ts';
+import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
+import { objections } from '../../state/failures/pure/advice.ts';
 import { counted } from '../../state/failures/pure/wording.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../state/store/records.ts';
 import { setLifecycle } from '../generations/phases.ts';
@@ -38,7 +40,6 @@ import {
 import { whyBehind } from '../record/shared-record.ts';
 import { refusedBy, runsOf } from '../runner/admission.ts';
 import type { Change, Plan } from '../runner/change.ts';
-import { unfinishedChange } from '../runner/conflicts.ts';
 import { needsEveryVoter } from '../runner/consent.ts';
 
 export interface ApplyOptions {
@@ -63,8 +64,6 @@ export interface ApplyFacts {
   readonly leftovers?: readonly StoredMember[];
   /** It has never served, so it needs all its hosts. */
   readonly isNew?: true;
-  /** An unfinished order that an apply cannot finish. */
-  readonly inTheWay: Advice | null;
   readonly nowUnixMs: number;
 }
 
@@ -82,13 +81,12 @@ export function observeStored(parts: ClusterContext, clusterId: string): ApplyFa
     wanted: withVersions(parts, before),
     hosts: parts.store.listMembers(clusterId).map(({ hostId }) => parts.hosts.get(hostId)),
     leftovers: leftoversIn(parts.store, clusterId),
-    inTheWay: orderBeforeApply(parts.nodes.status(clusterId)),
     nowUnixMs: parts.clock(),
   };
 }
 
 export function planApply(options: ApplyOptions, facts: ApplyFacts): Plan<ProvisioningParts> {
-  const { before, wanted, hosts, leftovers = [], inTheWay } = facts;
+  const { before, wanted, hosts, leftovers = [] } = facts;
   const usualTitle = `Apply to ${before.name}`;
   const { title = usualTitle, agreed = null, follows = false, says = linesOf(agreed) } = options;
   const hostRows = hosts.flatMap((host) => rowsOn([host], ...hostStepsOf('present', before.place)));
@@ -122,8 +120,8 @@ export function planApply(options: ApplyOptions, facts: ApplyFacts): Plan<Provis
     title,
     audit: { title: follows ? title : usualTitle, plan: agreed?.hash ?? null },
     cluster: { ...wanted, lifecycle: 'provisioning' },
-    refusals: inTheWay === null ? [] : [unfinishedChange(inTheWay)],
-    unfinished: unfinishedReseed(before)?.stage === 'served' ? 'ends' : 'judged',
+    resume: { order: { kind: 'applyPlan', cluster: before.name } },
+    unfinished: unfinishedReseed(before)?.stage === 'served' ? 'ends' : undefined,
     lock: 'byStep',
     steps: [markProvisioning, ...steps],
     outcome: () => outcomeOf(rollout(), facts.nowUnixMs),
@@ -183,9 +181,9 @@ const markProvisioning: ClusterStep = {
 const markProvisioned: ClusterStep = {
   title: 'Mark the cluster as provisioned',
   risk: 'none',
-  async run({ parts: { store, seeds }, cluster: { clusterId } }) {
-    store.putCluster({ ...store.cluster(clusterId), lifecycle: 'provisioned', lastApplied: undefined });
-    await seeds.planted(clusterId);
+  async run(work) {
+    setLifecycle(work, 'provisioned');
+    await work.parts.seeds.planted(work.cluster.clusterId);
   },
 };
 
@@ -210,7 +208,7 @@ export async function previewApply(
 ): Promise<ClusterPlan> {
   // A console that is behind would plan to undo the changes of another one.
   const [plan, behind] = await Promise.all([planStoredCluster(parts, cluster, placed), whyBehind(parts, cluster)]);
-  const refusal = behind ?? orderBeforeApply(parts.nodes.status(cluster.clusterId));
+  const refusal = behind ?? orderInTheWay(parts.nodes.status(cluster.clusterId), 'clusterCreate');
   if (refusal !== null) return refusedPlan(plan, [refusal]);
   if (plan.hash === null) return plan;
   const agreed = findPlan(parts, cluster.name, plan.hash);

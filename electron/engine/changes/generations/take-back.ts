@@ -51,6 +51,10 @@ export function takingBack(order: ReseedOrder): { steps: ClusterStep[]; sayLeft:
         const still = { ...order, abandon: 'abandoned', fenced: order.fenced.filter(isLeft) } as const;
         const now = store.cluster(clusterId);
         const lifecycle = order.abandon === 'abandoned' ? now.lifecycle : order.before.lifecycle;
+        store.putUnfinishedChanges(
+          clusterId,
+          store.listUnfinishedChanges(clusterId).filter((one) => !one.order?.command),
+        );
         store.putCluster({ ...now, lifecycle, order: replacedBy(order) ?? (left.length === 0 ? undefined : still) });
       },
     },

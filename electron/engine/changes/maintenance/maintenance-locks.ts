@@ -12,13 +12,12 @@ import type { NodePort } from '../../monitoring/live/node-port.ts';
 import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import { limitMs } from '../../state/failures/limits.ts';
 import type { Operations, StepReport } from '../../state/operations/operations.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import { askForLock } from '../runner/ask-for-lock.ts';
 import { conflictOf } from '../runner/conflicts.ts';
-import { follow } from '../runner/follow.ts';
+import { awaitReports } from '../runner/follow.ts';
 
 export interface LockParts {
   readonly store: FleetStore;
@@ -96,8 +95,10 @@ export class MaintenanceLocks {
   /** So that a status right after the operation agrees with it. */
   async #awaitReports(isHeld: boolean, { signal }: Waiting): Promise<void> {
     for (const { clusterId, nodeId } of this.#members)
-      await follow(this.#parts.nodes, { clusterId, timeoutMs: limitMs.reports, signal }, (now) =>
-        (maintenanceOf(now)?.nodeId === nodeId) === isHeld ? now : null,
+      await awaitReports(
+        this.#parts.nodes,
+        { clusterId, signal },
+        (now) => (maintenanceOf(now)?.nodeId === nodeId) === isHeld,
       );
   }
 

@@ -1,4 +1,5 @@
 /** Reboots hosts one after another. It reaches them only through `hostOf`, so its tests cannot reboot anything. */
+
 import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
 import type { RebootRequest } from '../../../contract/maintenance.ts';
 import { type Identity, isSameInstallation } from '../../state/computer/identity.ts';
@@ -6,6 +7,7 @@ import { FailureError, failureOf, isAbort } from '../../state/failures/failure.t
 import type { UnfinishedChange } from '../../state/store/records.ts';
 import { sha256 } from '../install/host/look.ts';
 import { type Change, type Looking, type RunnerContext, type Step, type Work } from '../runner/change.ts';
+import { explained } from '../runner/outcomes.ts';
 import type { MaintenanceLocks, Waiting } from './maintenance-locks.ts';
 
 export interface RebootHost {
@@ -80,7 +82,7 @@ export const reboot: Change<RebootRequest, { hosts: HostFacts[]; before: Progres
 };
 
 function progressOf({ store, clock }: Looking<RebootParts>, order: RebootRequest): Progress {
-  const stored = store.getUnfinishedChange(keyOf(order));
+  const [stored] = store.listUnfinishedChanges(keyOf(order));
   return stored?.progress && clock() - stored.atUnixMs < CONTINUED_WITHIN_MS ? stored.progress : {};
 }
 
@@ -159,19 +161,12 @@ function rebootOf(of: HostFacts, order: RebootRequest, progress: Progress): Rebo
 
 /** Its failure says which hosts are left. */
 function continued(step: RebootStep, left: readonly HostFacts[]): RebootStep {
-  return {
-    ...step,
-    async run(work) {
-      try {
-        await step.run(work);
-      } catch (error) {
-        if (isAbort(error)) throw error;
-        const failure = failureOf(error);
-        const nextStep = `${failure.nextStep} Then repeat the reboot: it continues with ${namesOf(left)}.`;
-        throw new FailureError({ ...failure, nextStep }, { cause: error });
-      }
-    },
-  };
+  return explained(step, (error) => {
+    if (isAbort(error)) return error;
+    const failure = failureOf(error);
+    const nextStep = `${failure.nextStep} Then repeat the reboot: it continues with ${namesOf(left)}.`;
+    return new FailureError({ ...failure, nextStep }, { cause: error });
+  });
 }
 
 /** Refuses the console's own computer under any name or address, and a container that shows its boot id. */

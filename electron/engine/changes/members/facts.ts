@@ -1,15 +1,16 @@
 /** What the plan of a change of members is made from. */
+
 import type { MembersChange } from '../../../contract/members.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
-import { orderInTheWay } from '../../monitoring/status/unfinished-order.ts';
+import { orderInTheWay } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { limitMs } from '../../state/failures/limits.ts';
 import type { Advice } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { rebootWarnings } from '../install/plan/lifetime-fitness.ts';
 import { whyBehind } from '../record/shared-record.ts';
-import { follow, isHeardSince } from '../runner/follow.ts';
+import { refusalBy } from '../runner/admission.ts';
+import { awaitReports, isHeardSince } from '../runner/follow.ts';
 import { consequencesOf, type Situation } from './consequences.ts';
 import { type Coming, carriedBeside, unfitFor, withKeptDisk } from './newcomer.ts';
 import type { NamedHost } from './work.ts';
@@ -36,11 +37,9 @@ export async function observeMembers(parts: ClusterContext, order: MembersOrder)
   const member = 'nodeId' in change ? memberOf(parts, cluster, change.nodeId) : null;
   const coming = 'hostId' in change ? change : null;
   const unfit = coming ? await unfitFor(parts, cluster, coming) : [];
-  const missingKey = await missingKeyOf(parts, cluster);
-  const wait = { clusterId, timeoutMs: limitMs.reports, signal: new AbortController().signal };
+  const missingKey = await refusalBy(parts.keysOf(clusterId).refuseWithoutKey(cluster.name));
   const { nowUnixMs } = nodes.status(clusterId);
-  await follow(nodes, wait, (now) => isHeardSince(now, nowUnixMs) || null);
-  const status = nodes.status(clusterId);
+  const status = await awaitReports(nodes, cluster, (now) => isHeardSince(now, nowUnixMs));
   const situation: Situation = {
     change,
     status: { ...status, ...order.assumed },
@@ -57,16 +56,6 @@ export async function observeMembers(parts: ClusterContext, order: MembersOrder)
   };
   const isRefused = consequencesOf(situation).refusals.length > 0 || orderInTheWay(status) !== null;
   return { ...situation, cluster, missingKey, behind: isRefused ? await whyBehind(parts, cluster) : null };
-}
-
-async function missingKeyOf(parts: ClusterContext, { clusterId, name }: StoredCluster) {
-  try {
-    await parts.keysOf(clusterId).refuseWithoutKey(name);
-    return null;
-  } catch (error) {
-    if (error instanceof FailureError) return error;
-    throw error;
-  }
 }
 
 /** Throws FailureError `notFound`. */

@@ -13,7 +13,7 @@ import { handedOn } from '../runner/change.ts';
 import { headNow } from '../runner/follow.ts';
 import { enlist } from './enlist.ts';
 import { comingIn, type MembersFacts } from './facts.ts';
-import { newcomerOf, desiredNewcomer } from './newcomer.ts';
+import { desiredNewcomer, newcomerOf } from './newcomer.ts';
 import { memberIn, reconfigure } from './reconfigure.ts';
 import { putMember } from './work.ts';
 
@@ -55,12 +55,12 @@ export function joining(facts: MembersFacts): Joining {
       title: 'Install the new node',
       risk: 'changesHost',
       says: `${host.name}: put runtime, program, configuration and certificates of a new node there`,
-      isDone: isRunning,
+      isDone: isRunning || (begun?.fresh === true && (isTakenIn || 'ifStored')),
       rows: rows.slice(2, -2),
       async run({ parts, cluster }) {
         const keys = parts.keysOf(cluster.clusterId);
         await keys.ensure();
-        await apply().useKeys(await keys.ofNode(node()));
+        await apply().planWith({ keys: await keys.ofNode(node()) });
         await apply().put();
       },
     },
@@ -75,7 +75,7 @@ export function joining(facts: MembersFacts): Joining {
     start: {
       title: 'Start the new node',
       risk: 'changesHost',
-      says: `${host.name}: start the new node, and wait until it has caught up`,
+      says: `${host.name}: ${isRunning ? 'wait until the new node' : 'start the new node, and wait until it'} has caught up`,
       isDone: isRunning && votes,
       rows: [...rows.slice(-2), catchUp],
       async run({ parts: { nodes }, cluster: { clusterId }, run }) {
@@ -107,45 +107,30 @@ async function checked(work: ClusterWork, member: StoredMember): Promise<HostApp
   return apply;
 }
 
-async function takeIn(work: ClusterWork, member: StoredMember): Promise<void> {
-  const { parts, cluster, run } = work;
-  await run.step(TAKE_IN, async () => {
-    const { nodeId, name } = member;
-    const { memberSlot: _, ...joining } = loggedOf(member);
-    const now = await reconfigure(
-      parts.nodes,
-      { clusterId: cluster.clusterId, signal: run.signal },
-      {
-        isDone: (configuration) => memberIn(configuration, nodeId) !== undefined,
-        change: { kind: 'addLearner', member: joining },
-        failed: `${name} could not be taken in`,
-      },
-    );
-    const memberSlot = memberIn(now, nodeId)?.memberSlot ?? member.memberSlot;
-    if (memberSlot !== member.memberSlot) {
+function takeIn(work: ClusterWork, member: StoredMember): Promise<void> {
+  const { memberSlot: wanted, ...joining } = loggedOf(member);
+  const { nodeId, name } = member;
+  return reconfigure(work, TAKE_IN, {
+    isDone: (now) => memberIn(now, nodeId) !== undefined,
+    change: { kind: 'addLearner', member: joining },
+    failed: `${name} could not be taken in`,
+    onDone(now) {
+      const memberSlot = memberIn(now, nodeId)?.memberSlot ?? wanted;
+      if (memberSlot === wanted) return;
       putMember(work, { ...member, memberSlot });
       throw new FailureError({
         kind: 'changedMeanwhile',
-        message: `Somebody else changed the members of ${cluster.name} meanwhile: ${name} is member ${memberSlot}, not ${member.memberSlot}.`,
+        message: `Somebody else changed the members of ${work.cluster.name} meanwhile: ${name} is member ${memberSlot}, not ${wanted}.`,
         nextStep: 'Find out who did: another console, or somebody with an etcd client.',
       });
-    }
-    return { state: 'succeeded', detail: `configuration ${now.configId}` };
+    },
   });
 }
 
-async function promote({ parts, run, cluster }: ClusterWork, member: StoredMember): Promise<void> {
-  const { memberSlot, nodeId, name } = member;
-  await run.step(PROMOTE, async () => {
-    const { configId } = await reconfigure(
-      parts.nodes,
-      { clusterId: cluster.clusterId, signal: run.signal },
-      {
-        isDone: (now) => memberIn(now, nodeId)?.role === 'voter',
-        change: { kind: 'promote', memberSlot },
-        failed: `${name} could not be made a voter`,
-      },
-    );
-    return { state: 'succeeded', detail: `configuration ${configId}` };
+function promote(work: ClusterWork, { memberSlot, nodeId, name }: StoredMember): Promise<void> {
+  return reconfigure(work, PROMOTE, {
+    isDone: (now) => memberIn(now, nodeId)?.role === 'voter',
+    change: { kind: 'promote', memberSlot },
+    failed: `${name} could not be made a voter`,
   });
 }

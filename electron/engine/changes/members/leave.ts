@@ -22,7 +22,7 @@ import { type ClusterStep, type ClusterWork, rowsOn, WHOLE } from '../install/cl
 import { HostApply, hostStepsOf } from '../install/host/host-apply.ts';
 import { handedOn } from '../runner/change.ts';
 import { changesSince, consentOutdated, presentFacts } from '../runner/consent.ts';
-import { follow } from '../runner/follow.ts';
+import { awaitReports, follow } from '../runner/follow.ts';
 import { type MembersFacts, presentIn } from './facts.ts';
 import { memberIn, reconfigure } from './reconfigure.ts';
 import { clusterNow, putMember } from './work.ts';
@@ -99,22 +99,12 @@ export async function leave(work: ClusterWork, member: StoredMember): Promise<vo
   await remove(work, member);
 }
 
-async function remove(work: ClusterWork, member: StoredMember): Promise<void> {
-  const { parts, run, cluster } = work;
-  const { clusterId } = cluster;
-  const { memberSlot, nodeId, name } = member;
-  await run.step(REMOVE, async () => {
-    const { configId } = await reconfigure(
-      parts.nodes,
-      { clusterId, signal: run.signal },
-      {
-        isDone: (now) => memberIn(now, nodeId) === undefined,
-        change: { kind: 'remove', memberSlot },
-        failed: `${name} could not be removed`,
-      },
-    );
-    putMember(work, { ...member, isLeaving: true });
-    return { state: 'succeeded', detail: `configuration ${configId}` };
+function remove(work: ClusterWork, member: StoredMember): Promise<void> {
+  return reconfigure(work, REMOVE, {
+    isDone: (now) => memberIn(now, member.nodeId) === undefined,
+    change: { kind: 'remove', memberSlot: member.memberSlot },
+    failed: `${member.name} could not be removed`,
+    onDone: () => putMember(work, { ...member, isLeaving: true }),
   });
 }
 
@@ -127,10 +117,12 @@ async function checkConsent({ parts, run, consent }: ClusterWork, member: Stored
     // The members were compared at the start. Since then, only this operation has changed them.
     return changesSince({ ...consent, members: facts.members }, facts, now);
   };
-  const wait = { clusterId, timeoutMs: limitMs.reports, signal: run.signal };
-  if (await follow(parts.nodes, wait, (now) => changesIn(now).length === 0 || null)) return;
-  const status = parts.nodes.status(clusterId);
-  throw consentOutdated(status, changesIn(status), `${member.name} was not removed.`);
+  const status = await awaitReports(
+    parts.nodes,
+    { clusterId, signal: run.signal },
+    (now) => changesIn(now).length === 0,
+  );
+  if (changesIn(status).length > 0) throw consentOutdated(status, changesIn(status), `${member.name} was not removed.`);
 }
 
 /** Nobody watches a former member that has stood down, but another console may have recovered the cluster on it since. */

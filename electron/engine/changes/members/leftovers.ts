@@ -4,7 +4,6 @@
  */
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import type { HostPlan } from '../../../contract/plan.ts';
-import type { ClusterKeys } from '../../state/certificates/cluster-keys.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { limitMs } from '../../state/failures/limits.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
@@ -15,28 +14,8 @@ import type { ClusterContext } from '../install/host/context.ts';
 import { followWork } from '../runner/work-watch.ts';
 import { sayFolder } from './consequences.ts';
 import { clean, leave } from './leave.ts';
-import { asOnHost, finishMove, undoMove, desiredHostOf } from './move-folders.ts';
+import { asOnHost, desiredHostOf, finishMove, undoMove } from './move-folders.ts';
 import { putMember } from './work.ts';
-
-/** Stores what is no longer wanted: these nodes and the settings that were not applied, or the replacement of certificates. */
-export async function abandonIn(
-  { store, keys }: { store: FleetStore; keys: ClusterKeys },
-  clusterId: string,
-  what: readonly string[] | 'certificates',
-): Promise<void> {
-  if (what === 'certificates') {
-    await keys.giveUpRotation(store.listMembers(clusterId).map(({ nodeId }) => nodeId));
-    store.putCluster({ ...store.cluster(clusterId), lifecycle: 'incomplete' });
-    return;
-  }
-  store.transaction(() => {
-    for (const member of store.listMembers(clusterId))
-      if (what.includes(member.nodeId)) store.putMember({ ...member, isLeaving: true, isAbandoned: true });
-    store.putUnfinishedChange(clusterId, null);
-    const { lastApplied, ...cluster } = store.cluster(clusterId);
-    store.putCluster({ ...cluster, ...lastApplied });
-  });
-}
 
 const abandonedIn = (store: FleetStore, clusterId: string) =>
   store.listLeaving(clusterId).filter(({ isAbandoned }) => isAbandoned);

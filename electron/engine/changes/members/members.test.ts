@@ -119,7 +119,7 @@ describe('the steps', () => {
       return previewOf(add, three, { begun, status: { ...status, members: status.members.with(3, node) } }).runs;
     };
     const left = [joined('outside', false), joined('learner', false), joined('learner', true), joined('voter', true)];
-    expect(left.map(({ length }) => length)).toEqual([5, 4, 3, 1]);
+    expect(left.map(({ length }) => length)).toEqual([5, 3, 3, 1]);
   });
 
   it('are the lines of the preview', () => {

@@ -3,8 +3,10 @@
  * before any host is changed, and each step first checks whether it was already done. So the same order continues an
  * interrupted change.
  */
+
 import type { MembersChange, MembersPreview } from '../../../contract/members.ts';
 import type { Operation } from '../../../contract/model.ts';
+import { readRecord } from '../install/cluster/phases.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
 import { planChange, previewOfPlan } from '../runner/admission.ts';
 import type { Accepted, Change, Looking, Plan } from '../runner/change.ts';
@@ -13,7 +15,7 @@ import { consequencesOf } from './consequences.ts';
 import { type MembersFacts, type MembersOrder, observeMembers } from './facts.ts';
 import { moving } from './move.ts';
 import { adding, remedyFor, removing, replacing } from './sequences.ts';
-import { readRecord, type Sequence } from './work.ts';
+import { type Sequence } from './work.ts';
 
 export const membersChanges = {
   add: changeOf('addNode', adding),
@@ -45,8 +47,7 @@ function planOf(facts: MembersFacts, sequence: Sequence): Plan<ProvisioningParts
     title,
     cluster,
     nodeId: member?.nodeId ?? null,
-    // The desired state does not say which node the new one is to replace.
-    resume: 'hostId' in change ? { key: cluster.clusterId, order: remedyFor(facts) } : undefined,
+    resume: { order: remedyFor(facts) },
     // If another console has changed the cluster, all other refusals may rest on outdated knowledge.
     ...(behind === null ? { refusals: [...refusals, ...ofKey] } : { refusals: [behind], unfinished: 'judged' }),
     warnings,

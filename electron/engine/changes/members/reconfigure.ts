@@ -2,6 +2,7 @@
  * Changes a cluster's configuration by one step: asks the current leader until the change is active. Skips a step
  * that was already done, for example by an engine that was killed.
  */
+
 import type { Configuration, ConfigurationChange } from '../../../../cluster-node/contract/configuration.ts';
 import { AgentError } from '../../hosts/agents/agent-error.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
@@ -11,7 +12,9 @@ import { nextStepsOr } from '../../monitoring/status/next-steps.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { limitMs } from '../../state/failures/limits.ts';
 import { asNextStep, joined } from '../../state/failures/pure/advice.ts';
-import { follow } from '../runner/follow.ts';
+import type { StepName } from '../../state/operations/operations.ts';
+import type { ClusterWork } from '../install/cluster/rollout.ts';
+import { awaitReports, follow } from '../runner/follow.ts';
 import { followWork, WorkWatch } from '../runner/work-watch.ts';
 
 export interface ConfigurationStep {
@@ -19,6 +22,8 @@ export interface ConfigurationStep {
   readonly change: ConfigurationChange;
   /** Beginning of the error message: "node-4 could not be made a voter". */
   readonly failed: string;
+  /** Called with the new configuration. An error fails the row. */
+  readonly onDone?: (now: Configuration) => void;
 }
 
 export interface Asked {
@@ -40,17 +45,20 @@ export function configurationNow(port: NodePort, at: Asked): Promise<Configurati
  * Waits until the nodes use the new configuration. Throws FailureError `reconfigureRefused` with the leader's reason,
  * or `noLeader`.
  */
-export async function reconfigure(port: NodePort, at: Asked, step: ConfigurationStep): Promise<Configuration> {
-  const reached = await insist(port, at, step.failed, async ({ hostId, nodeId }) => {
-    const { configuration } = await port.agents.call(hostId, 'configuration', { nodeId });
-    if (step.isDone(configuration)) return { configuration };
-    const asked = { nodeId, change: step.change, timeoutMs: ANSWER_WITHIN_MS };
-    const answer = await port.agents.call(hostId, 'reconfigure', asked);
-    return step.isDone(answer.configuration) ? answer : { reason: answer.reason };
+export async function reconfigure({ parts, cluster, run }: ClusterWork, row: StepName, step: ConfigurationStep) {
+  const [port, at] = [parts.nodes, { clusterId: cluster.clusterId, signal: run.signal }];
+  await run.step(row, async () => {
+    const reached = await insist(port, at, step.failed, async ({ hostId, nodeId }) => {
+      const { configuration } = await port.agents.call(hostId, 'configuration', { nodeId });
+      if (step.isDone(configuration)) return { configuration };
+      const asked = { nodeId, change: step.change, timeoutMs: ANSWER_WITHIN_MS };
+      const answer = await port.agents.call(hostId, 'reconfigure', asked);
+      return step.isDone(answer.configuration) ? answer : { reason: answer.reason };
+    });
+    await awaitReports(port, at, (now) => now.configId >= reached.configId);
+    step.onDone?.(reached);
+    return { state: 'succeeded', detail: `configuration ${reached.configId}` };
   });
-  const wait = { ...at, timeoutMs: limitMs.reports };
-  await follow(port, wait, (now) => (now.configId >= reached.configId ? now : null));
-  return reached;
 }
 
 export function memberIn({ members }: Configuration, nodeId: string) {

@@ -88,7 +88,7 @@ function replacingInPlace(facts: MembersFacts): Sequence {
       {
         ...go.clean,
         says: `${host.name}: stop ${member.name} and delete it with its data`,
-        isDone: come.takeIn.isDone === true,
+        isDone: come.takeIn.isDone === true || 'ifStored',
         done: () => oneLess(go.cleaning().left === null ? ' and its data are deleted' : ''),
       },
       come.check,

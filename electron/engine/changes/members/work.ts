@@ -1,25 +1,18 @@
 /** What the steps of all changes of members share. */
 
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
-import { limitMs } from '../../state/failures/limits.ts';
 import { counted } from '../../state/failures/pure/wording.ts';
 import { loggedOf, type StoredCluster, type StoredHost, type StoredMember } from '../../state/store/records.ts';
 import { QUORUM, WRITE_AND_READ } from '../install/cluster/phases.ts';
 import { type ClusterStep, type ClusterWork, type ProvisioningParts } from '../install/cluster/rollout.ts';
 import { verifyServing, waitForQuorum } from '../install/host/serving.ts';
 import type { Plan } from '../runner/change.ts';
-import { follow } from '../runner/follow.ts';
+import { awaitReports } from '../runner/follow.ts';
 
 export type NamedHost = Pick<StoredHost, 'hostId' | 'name'>;
 
 /** The part of a plan that differs between the kinds of changes. */
 export type Sequence = Pick<Plan<ProvisioningParts>, 'steps' | 'outcome' | 'onFailure'>;
-
-export const readRecord: ClusterStep = {
-  title: "Read the cluster's record",
-  risk: 'none',
-  run: ({ claim }) => claim.look(),
-};
 
 /**
  * Stores the member. From now on, also stores the cluster's first members, because configuration files always name
@@ -66,9 +59,8 @@ export function checkServing(including?: () => Pick<StoredMember, 'memberSlot'>)
 
 /** Waits for a while until all voters work, then reports how many more may fail. */
 export async function sayTolerance({ parts: { nodes }, cluster, run }: ClusterWork): Promise<string> {
-  const wait = { clusterId: cluster.clusterId, timeoutMs: limitMs.reports, signal: run.signal };
-  const isWhole = (now: ClusterStatus) => (now.working.length === now.voters.length ? now : null);
-  const { voters, working, quorumSize } = (await follow(nodes, wait, isWhole)) ?? nodes.status(cluster.clusterId);
+  const isWhole = (now: ClusterStatus) => now.working.length === now.voters.length;
+  const { voters, working, quorumSize } = await awaitReports(nodes, { ...cluster, signal: run.signal }, isWhole);
   const spare = Math.max(0, working.length - quorumSize);
   const failures = spare === 0 ? 'no failure' : counted(spare, 'failure');
   return `${cluster.name} has ${counted(voters.length, 'voter')}, and ${working.length} of them work: ${failures} can be tolerated.`;

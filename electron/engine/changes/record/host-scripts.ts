@@ -4,9 +4,11 @@
  * are sent through standard input, as one function that is called in the last line. So they do nothing if they arrive
  * incomplete.
  */
+
 import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
 import { AT_WORK, NOT_OURS } from '../install/host/step-script.ts';
+import { parentOf } from '../install/plan/observed-host.ts';
 
 /** Exit code if flock(1) is missing, because comparing and changing in one step needs it. */
 export const NO_FLOCK = 76;
@@ -90,10 +92,6 @@ function foldersOf(place: HostPlace, path: string): string {
   const folder = parentOf(path);
   return `folder ${shellQuote(parentOf(folder))} ${place.name === 'home' ? '0700' : '0755'}
 folder ${shellQuote(folder)} 0700`;
-}
-
-function parentOf(path: string): string {
-  return path.slice(0, path.lastIndexOf('/'));
 }
 
 function script({ place, clusterId, holder, token }: RecordPlace, body: string): string {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { RecoveryConsent } from '../../../contract/consent.ts';
-import { recoveryChangedSince } from '../runner/data-consent.ts';
+import { asRecoveryConsent, fromRecoveryConsent, type RecoveryConsent } from '../../../contract/consent.ts';
+import { dataChangedSince } from '../runner/data-consent.ts';
 
 const accepted: RecoveryConsent = {
   generation: 2,
@@ -10,7 +10,14 @@ const accepted: RecoveryConsent = {
   away: ['db3'],
   continues: false,
 };
-const said = (change: Partial<RecoveryConsent>) => recoveryChangedSince(accepted, { ...accepted, ...change }, String);
+const recoveryChangedSince = (given: RecoveryConsent, now: RecoveryConsent) =>
+  dataChangedSince(fromRecoveryConsent('c', given), fromRecoveryConsent('c', now));
+const said = (change: Partial<RecoveryConsent>) => recoveryChangedSince(accepted, { ...accepted, ...change });
+
+it('comes back from the engine as it was sent', () => {
+  const sent = { ...accepted, unused: [2] };
+  expect(asRecoveryConsent(fromRecoveryConsent('c', sent))).toEqual(sent);
+});
 
 it('holds while the loss is no greater', () => {
   expect([said({}), said({ keptUpTo: 83, lostSlots: 0 })]).toEqual([null, null]);
@@ -31,5 +38,5 @@ it.each([
 
 it('holds for the rest of an interrupted recovery, whatever the disks have by now', () => {
   const continued = { ...accepted, continues: true };
-  expect(recoveryChangedSince(continued, { ...continued, generation: 3 }, String)).toBeNull();
+  expect(recoveryChangedSince(continued, { ...continued, generation: 3 })).toBeNull();
 });

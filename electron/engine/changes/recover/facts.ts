@@ -1,9 +1,12 @@
 /** Reads what a recovery depends on: the disks that are left, and signs that the majority is not lost. */
+
 import { existsSync } from 'node:fs';
 import { isServing } from '../../monitoring/status/cluster-status.ts';
 import { isUnproven, unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
+import type { FailureError } from '../../state/failures/failure.ts';
 import { generationOf, type StoredCluster } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
+import { refusalBy, refusedBy } from '../runner/admission.ts';
 import { askPorts, type PortAnswers } from './ask-ports.ts';
 import { candidatesOf, findRemains, type Look, type Remains } from './remains.ts';
 
@@ -14,6 +17,8 @@ export interface RecoveryFacts extends Remains, PortAnswers {
   readonly expired: readonly string[];
   /** An interrupted recovery has begun its generation, and this console has the snapshot. */
   readonly isBegun: boolean;
+  /** Why this console cannot issue certificates. */
+  readonly missingKey?: FailureError | null;
   /** The release that this console installs. */
   readonly releaseVersion: string;
 }
@@ -39,8 +44,17 @@ export async function findFacts(parts: ClusterContext, cluster: StoredCluster, l
     without,
     expired,
     isBegun,
+    missingKey: await refusalBy(refuseWithoutKey({ parts, cluster })),
     releaseVersion: parts.resources.nodeBundleVersion,
   };
+}
+
+/** Throws FailureError `noAuthorityKey`, `refused`. */
+export async function refuseWithoutKey(at: { parts: ClusterContext; cluster: StoredCluster }) {
+  const [keys, cluster] = [at.parts.keysOf(at.cluster.clusterId), at.cluster.name];
+  if ((await keys.authorityHere()).certificates.length > 0) return keys.refuseWithoutKey(cluster);
+  const text = `This console has no CA of ${cluster}. If its creation did not finish, there is nothing to recover: apply the plan. Otherwise import its keys.`;
+  throw refusedBy({ refusals: [text], remedies: [{ kind: 'applyPlan', cluster }] });
 }
 
 /** Asks only those of whom the status cannot tell. Without the authority's key nobody can be asked, and no recovery begins. */

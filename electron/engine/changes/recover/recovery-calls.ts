@@ -1,4 +1,5 @@
 import { implement } from '@orpc/server';
+import { fromRecoveryConsent } from '../../../contract/consent.ts';
 import { recoveryCalls } from '../../../contract/recovery.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
 import { planChange } from '../runner/admission.ts';
@@ -15,7 +16,12 @@ export function recoveryHandlers(parts: ProvisioningParts) {
       return previewOf((await planChange(parts, recovery, { order: { ...input, signal } })).facts);
     }),
     run: os.run.handler(({ input: { clusterId, without, confirmName, why, consent, ...agreed } }) =>
-      beginChange(parts, recovery, { order: { clusterId, without, agreed }, confirmName, why, consent }),
+      beginChange(parts, recovery, {
+        order: { clusterId, without, agreed },
+        confirmName,
+        why,
+        consent: consent && fromRecoveryConsent(clusterId, consent),
+      }),
     ),
   });
 }

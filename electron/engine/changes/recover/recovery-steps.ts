@@ -37,7 +37,7 @@ import {
 import { stepName } from '../install/host/host-apply.ts';
 import { LEASES_END } from '../install/plan/lease-words.ts';
 import { handedOn, type Plan } from '../runner/change.ts';
-import { outdated, recoveryChangedSince } from '../runner/data-consent.ts';
+import { dataChangedSince, outdated } from '../runner/data-consent.ts';
 import { accountOf, inShort } from './account.ts';
 import { consentOf } from './consent.ts';
 import type { RecoveryFacts } from './facts.ts';
@@ -192,9 +192,9 @@ async function readAgain(
       ...found,
       nodes: found.nodes.map((node, at) => ({ ...node, supersededBy: before.nodes[at]?.supersededBy })),
     };
-    const accepted = consentOf(before, false);
+    const [accepted, left] = [consentOf(before, false), consentOf(now, false)];
     // Hosts that could not be read were not asked again.
-    const change = recoveryChangedSince(accepted, { ...consentOf(now, false), away: accepted.away }, String);
+    const change = dataChangedSince(accepted, { ...left, data: { ...left.data, away: accepted.data.away } });
     if (isAllSaved && change !== null) throw outdated('recovery', before.cluster.name, change);
     return { state: 'succeeded', detail: inShort(accountOf(now)), remains: now };
   });

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { firstConfiguration } from '../../../../cluster-node/contract/configuration.ts';
 import { generationIdOf } from '../../../../cluster-node/contract/generation.ts';
+import { fromRecoveryConsent, type RecoveryConsent } from '../../../contract/consent.ts';
 import type { RecoveryOrder } from '../../../contract/recovery.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { type Change, NOW, nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
@@ -219,8 +220,9 @@ describe('the plan of a recovery', () => {
       },
       facts,
     );
+  const sent = (consent?: RecoveryConsent) => consent && fromRecoveryConsent('c', consent);
   const obstacleOf = (...given: Parameters<typeof planOf>) =>
-    callFailure(planOf(...given), given[1]?.consent)?.kind ?? null;
+    callFailure(planOf(...given), sent(given[1]?.consent))?.kind ?? null;
   const riskyIn = (facts: RecoveryFacts) =>
     planOf(facts).steps.flatMap(({ checkConsent, title }) => (checkConsent ? title : []));
 
@@ -254,7 +256,7 @@ describe('the plan of a recovery', () => {
 
   it('stops if a lost host answers again, even if its node is left out', () => {
     const back = { ...factsOf([{}, {}, null]), without: [nodeIdOf(2)] };
-    expect(callFailure(planOf(back), previewOf(alone).consent)?.message).toContain('host-2 answers again');
+    expect(callFailure(planOf(back), sent(previewOf(alone).consent))?.message).toContain('host-2 answers again');
   });
 
   it('is admitted with the name and the lock of the survivors, before the disks are read', () => {

@@ -1,18 +1,20 @@
 /** Recovers a cluster from a lost majority, with the nodes and disks that are left. */
+
 import { listed } from '../../../../cluster-node/contract/wording.ts';
-import type { RecoveryOrder, RecoveryPreview, RecoveryChoice } from '../../../contract/recovery.ts';
+import { asRecoveryConsent } from '../../../contract/consent.ts';
+import type { RecoveryChoice, RecoveryOrder, RecoveryPreview } from '../../../contract/recovery.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { asNextStep } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import { abandonWithin, keepsOrder } from '../generations/stored-order.ts';
-import type { ClusterStep, ClusterWork, ProvisioningParts } from '../install/cluster/rollout.ts';
-import { previewOfPlan, refusedBy } from '../runner/admission.ts';
+import type { ClusterWork, ProvisioningParts } from '../install/cluster/rollout.ts';
+import { previewOfPlan } from '../runner/admission.ts';
 import type { Change } from '../runner/change.ts';
 import { lookAgain } from '../runner/data-consent.ts';
 import { accountOf } from './account.ts';
 import { consentOf } from './consent.ts';
-import { findFacts, type RecoveryFacts } from './facts.ts';
+import { findFacts, type RecoveryFacts, refuseWithoutKey } from './facts.ts';
 import { refuseReturned } from './majority-lost.ts';
 import { beginningSteps, continuingSteps } from './recovery-steps.ts';
 import { sayOvertaken } from './unfinished.ts';
@@ -32,7 +34,8 @@ export const recovery: Change<Order, RecoveryFacts, ProvisioningParts> = {
   planLater: {
     outline: ({ store }, { clusterId, agreed }) => ({
       ...headOf(store.cluster(clusterId), agreed?.survivors ?? []),
-      steps: [refuseWithoutKey],
+      // Reading the disks takes long.
+      steps: [{ title: 'Check that this console has the CA key', risk: 'none', run: refuseWithoutKey }],
     }),
     row: {
       step: 'Read the disks',
@@ -61,6 +64,7 @@ export const recovery: Change<Order, RecoveryFacts, ProvisioningParts> = {
       ? continuingSteps(facts, survivors)
       : beginningSteps(facts, { survivors, acceptLoss });
     const checkConsent = (work: ClusterWork) => refuseReturned(work, lost);
+    const command = { kind: 'recover' as const, without: [...facts.without] };
     const notAgreed = agreed && refusals.length === 0 ? whatIsNotAgreed(facts, verdict, agreed) : null;
     return {
       ...headOf(
@@ -68,8 +72,9 @@ export const recovery: Change<Order, RecoveryFacts, ProvisioningParts> = {
         survivors.map(({ member }) => member.nodeId),
       ),
       ...(continues && { title: `Finish the recovery of ${facts.cluster.name}` }),
-      refusals: notAgreed ? [notAgreed] : refusals,
-      warnings,
+      refusals: facts.missingKey ? [facts.missingKey] : notAgreed ? [notAgreed] : refusals,
+      warnings: facts.missingKey ? [] : warnings,
+      resume: { order: { kind: 'continueChange', cluster: facts.cluster.name, command } },
       consent: consentOf(facts, continues),
       steps: steps.map((step) =>
         ['stopsVoter', 'touchesData'].includes(step.risk) ? { ...step, checkConsent } : step,
@@ -89,7 +94,7 @@ export function previewOf(facts: RecoveryFacts): RecoveryPreview {
     account: continues || refusals.length > 0 ? null : accountOf(facts),
     losesAll,
     savesMemory: !continues && facts.toRescue !== null,
-    consent: consentOf(facts, continues),
+    consent: asRecoveryConsent(consentOf(facts, continues)),
   };
 }
 
@@ -105,20 +110,6 @@ function headOf(cluster: StoredCluster, survivors: readonly string[]) {
     touches: keepsOrder.touches,
   } as const;
 }
-
-const refuseWithoutKey: ClusterStep = {
-  title: 'Check that this console has the CA key',
-  risk: 'none',
-  async run({ parts, cluster: { clusterId, name: cluster } }) {
-    const keys = parts.keysOf(clusterId);
-    if ((await keys.authorityHere()).certificates.length > 0) return keys.refuseWithoutKey(cluster);
-    const text = `This console has no CA of ${cluster}. If its creation did not finish, there is nothing to recover: apply the plan. Otherwise import its keys.`;
-    throw refusedBy({
-      refusals: [text],
-      remedies: [{ kind: 'applyPlan', cluster }],
-    });
-  },
-};
 
 /** null: it is the recovery that the operator has accepted. */
 function whatIsNotAgreed(

@@ -11,14 +11,13 @@ import {
 import type { NodeSample } from '../../../../cluster-node/contract/sample.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { isUnproven } from '../../monitoring/status/unfinished-order.ts';
-import { limitMs } from '../../state/failures/limits.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
 import { readBackup } from '../backup/backup-file.ts';
 import type { Reading } from '../data-folders/read-folder.ts';
 import { type Disk, planOf } from '../data-folders/salvage.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import type { Choice, SalvagePlan } from '../install/plan/salvage-plan.ts';
-import { follow } from '../runner/follow.ts';
+import { awaitReports } from '../runner/follow.ts';
 import { type FoundNode, findNode, notRead } from './find-disks.ts';
 
 export interface Remains {
@@ -72,7 +71,8 @@ export async function findRemains(parts: ClusterContext, cluster: StoredCluster,
     );
   let nodes = await search(look.asks, false);
   const answered = new Set(nodes.filter(({ trouble }) => trouble?.kind !== 'away').map(({ member }) => member.nodeId));
-  const status = await statusOf(parts, cluster, { nodeIds: answered, signal: look.signal });
+  const isHeard = ({ members }: ClusterStatus) => members.every(({ nodeId, fresh }) => fresh || !answered.has(nodeId));
+  const status = await awaitReports(parts.nodes, { ...cluster, signal: look.signal }, isHeard);
   const running = look.isStopped ? [] : status.members.flatMap(({ sample }) => sample ?? []);
   const own = [...disksOf(nodes, generationIdOf(cluster)), ...(await seedOf(parts, cluster))];
   const without = nodes.flatMap(({ member }) => (look.without?.includes(member.nodeId) ? member.memberSlot : []));
@@ -142,16 +142,6 @@ function disksOf(nodes: readonly FoundNode[], generationId: string): Disk[] {
 async function seedOf({ seeds }: ClusterContext, cluster: StoredCluster): Promise<Disk[]> {
   const seed = await seeds.here(cluster);
   return seed === null ? [] : [snapshotOnly({ seed: seed.path, revisionBump: seed.revisionBump }, seed.slot)];
-}
-
-async function statusOf(
-  { nodes }: ClusterContext,
-  { clusterId }: StoredCluster,
-  { nodeIds, signal }: { nodeIds: ReadonlySet<string>; signal: AbortSignal },
-): Promise<ClusterStatus> {
-  const isHeard = ({ members }: ClusterStatus) => members.every(({ nodeId, fresh }) => fresh || !nodeIds.has(nodeId));
-  await follow(nodes, { clusterId, timeoutMs: limitMs.reports, signal }, (now) => isHeard(now) || null);
-  return nodes.status(clusterId);
 }
 
 /** Adds what an interrupted recovery has saved from a node's memory, and what is still only in a node's memory. */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { RestoreConsent } from '../../../contract/consent.ts';
+import { asRestoreConsent, fromRestoreConsent, type RestoreConsent } from '../../../contract/consent.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { restoreChangedSince } from '../runner/data-consent.ts';
+import { dataChangedSince } from '../runner/data-consent.ts';
 import { judgeCommand, orderedGeneration, type RestoreCommand, whoKeepsOldData } from './consent.ts';
 
 const generation = { number: 3, startedAtUnixMs: 1, nextMemberSlot: 4 };
@@ -83,6 +83,14 @@ describe('the consent to a restore', () => {
     continues: false,
   };
 
+  const given = fromRestoreConsent('c', accepted);
+  const restoreChangedSince = (was: RestoreConsent, now: RestoreConsent) =>
+    dataChangedSince(fromRestoreConsent('c', was), fromRestoreConsent('c', now));
+
+  it('comes back from the engine as it was sent', () => {
+    expect(asRestoreConsent(given)).toEqual(accepted);
+  });
+
   it('holds while nothing changes, and when a host comes back', () => {
     expect([restoreChangedSince(accepted, accepted), restoreChangedSince(accepted, { ...accepted, away: [] })]).toEqual(
       [null, null],
@@ -91,9 +99,9 @@ describe('the consent to a restore', () => {
 
   it('lets only the accepted nodes keep the old data, and never a quorum', () => {
     const now = { away: ['db3'], stopped: [1, 2], voters: [1, 2, 3], quorumSize: 2 };
-    expect(whoKeepsOldData(accepted, now)).toBeNull();
-    expect(whoKeepsOldData(accepted, { ...now, away: ['db2'], stopped: [1, 3] })).toBe('db2 does not answer');
-    expect(whoKeepsOldData(accepted, { ...now, voters: [1, 2, 3, 4, 5], quorumSize: 3 })).toMatch(/^3 voters cannot/);
+    expect(whoKeepsOldData(given, now)).toBeNull();
+    expect(whoKeepsOldData(given, { ...now, away: ['db2'], stopped: [1, 3] })).toBe('db2 does not answer');
+    expect(whoKeepsOldData(given, { ...now, voters: [1, 2, 3, 4, 5], quorumSize: 3 })).toMatch(/^3 voters cannot/);
   });
 
   it.each([

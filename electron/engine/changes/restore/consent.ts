@@ -1,11 +1,11 @@
 /** Whether a restore is a new order or continues one, and whether what the operator accepted still holds. Pure. */
-import type { RestoreConsent } from '../../../contract/consent.ts';
+import type { DataConsent } from '../../../contract/consent.ts';
 import { isSameCommand, type ReseedCommand } from '../../../contract/reseed-command.ts';
 import { unfinishedGeneration, unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { type Advice } from '../../state/failures/pure/advice.ts';
 import { counted } from '../../state/failures/pure/wording.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { goneSince } from '../runner/data-consent.ts';
+import { dataChangedSince } from '../runner/data-consent.ts';
 
 export type RestoreCommand = Exclude<ReseedCommand, { kind: 'recover' }>;
 
@@ -45,11 +45,11 @@ interface AboutToStop {
 
 /** The nodes that are not stopped keep the old data. They must be those that were accepted, and no quorum. null: they are. */
 export function whoKeepsOldData(
-  accepted: RestoreConsent,
+  accepted: DataConsent,
   { away, stopped, voters, quorumSize }: AboutToStop,
 ): string | null {
   const left = voters.filter((voter) => !stopped.includes(voter)).length;
   const quorum =
     left < quorumSize ? null : `${counted(left, 'voter')} cannot be stopped, and would go on with the old data`;
-  return goneSince(accepted, away) ?? quorum;
+  return dataChangedSince(accepted, { ...accepted, data: { ...accepted.data, away: [...away] } }) ?? quorum;
 }

@@ -7,7 +7,7 @@ import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import { allHosts } from '../install/cluster/all-hosts.ts';
 import type { ClusterStep, ProvisioningParts } from '../install/cluster/rollout.ts';
 import type { Change } from '../runner/change.ts';
-import { refuseHalfAbandoned } from './facts.ts';
+import { halfAbandoned } from './facts.ts';
 import { deleteCopies, findSetAside } from './set-aside-data.ts';
 
 interface Order {
@@ -19,6 +19,7 @@ interface Order {
 interface Facts extends SetAside {
   readonly cluster: StoredCluster;
   readonly members: readonly StoredMember[];
+  readonly inTheWay?: FailureError | null;
 }
 
 export const setAsideDeletion: Change<Order, Facts, ProvisioningParts> = {
@@ -26,13 +27,13 @@ export const setAsideDeletion: Change<Order, Facts, ProvisioningParts> = {
   planLater: {
     outline(parts, { clusterId }) {
       const cluster = parts.store.cluster(clusterId);
-      refuseHalfAbandoned(parts, cluster, []);
-      return { ...headOf(cluster), steps: [] };
+      return { ...headOf(cluster), refusals: [halfAbandoned(parts, cluster, []) ?? []].flat(), steps: [] };
     },
   },
   async observe(parts, { clusterId }) {
     const cluster = parts.store.cluster(clusterId);
-    return { ...(await findSetAside(parts, cluster)), cluster, members: parts.store.listMembers(clusterId) };
+    const [members, inTheWay] = [parts.store.listMembers(clusterId), halfAbandoned(parts, cluster, [])];
+    return { ...(await findSetAside(parts, cluster)), cluster, members, inTheWay };
   },
   plan(order, facts) {
     const { cluster, generations } = facts;
@@ -56,7 +57,7 @@ export const setAsideDeletion: Change<Order, Facts, ProvisioningParts> = {
     const bytes = copies.reduce((sum, copy) => sum + copy.bytes, 0);
     return {
       ...headOf(cluster),
-      refusals: unseen.length === 0 ? [] : [notShown(cluster, unseen)],
+      refusals: facts.inTheWay ? [facts.inTheWay] : unseen.length === 0 ? [] : [notShown(cluster, unseen)],
       steps: [deletion],
       outcome: () =>
         `The data that was set aside in ${cluster.name} is deleted: ${formatBytes(bytes)}.${sayLeft(facts)}`,

@@ -1,4 +1,5 @@
 /** Reads what a restore in place depends on: its source, the hosts that answer, and any unfinished order. */
+
 import type { ClusterKeysView } from '../../../contract/certificates.ts';
 import type { KeyChanges, RestoreInPlace } from '../../../contract/restore.ts';
 import {
@@ -7,13 +8,14 @@ import {
   unfinishedReseed,
   waitingForAbandon,
 } from '../../monitoring/status/unfinished-order.ts';
-import { limitMs } from '../../state/failures/limits.ts';
+import type { FailureError } from '../../state/failures/failure.ts';
 import type { Advice } from '../../state/failures/pure/advice.ts';
 import { generationOf, type StoredCluster, type StoredHost, type StoredMember } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { whyBehind } from '../record/shared-record.ts';
-import { refuseBeside } from '../runner/conflicts.ts';
-import { follow } from '../runner/follow.ts';
+import { refusalBy } from '../runner/admission.ts';
+import { refuseBeside, unfinishedChange } from '../runner/conflicts.ts';
+import { awaitReports } from '../runner/follow.ts';
 import { stoppedOnPurpose } from '../runner/stopped-nodes.ts';
 import { judgeCommand, orderedGeneration } from './consent.ts';
 import { fromBackupOrOrder } from './from-backup.ts';
@@ -47,36 +49,39 @@ export interface RestoreFacts {
   readonly releaseVersion: string;
   /** Why this console's record is out of date. null: it is not, or the run is yet to find that. */
   readonly behind: Advice | null;
+  /** The CA key is missing, or another order is unfinished. */
+  readonly inTheWay?: FailureError | null;
 }
 
 const NOT_COMPARED = { keys: null, auth: { now: null, after: null } };
 
-/** Throws FailureError `notFound`, `noAuthorityKey`, `badBackup`, `nothingSetAside`, `unfinishedChange`. */
+/** Throws FailureError `notFound`, `badBackup`, `nothingSetAside`, and `unfinishedChange` if that hides the source. */
 export async function observeRestore(parts: ClusterContext, order: RestoreOrder): Promise<RestoreFacts> {
   const before = parts.store.cluster(order.clusterId);
   const [source, found] = await Promise.all([sourceOf(parts, before, order), circumstancesOf(parts, before)]);
   // The nodes may have been heard meanwhile, and have told that they serve.
   const cluster = parts.store.cluster(order.clusterId);
-  const { continues, inTheWay } = judgeCommand(cluster, source.command(order.revisionBump));
-  refuseBeside(inTheWay);
-  refuseHalfAbandoned(parts, cluster, found.away);
-  const [compared, behind] = order.isPreview
-    ? await Promise.all([continues ? NOT_COMPARED : compare(parts, cluster, source), whyBehind(parts, cluster)])
-    : [NOT_COMPARED, null];
+  const { continues, inTheWay: other } = judgeCommand(cluster, source.command(order.revisionBump));
+  const missingKey = await refusalBy(parts.keysOf(cluster.clusterId).refuseWithoutKey(cluster.name));
+  const inTheWay = missingKey ?? (other === null ? halfAbandoned(parts, cluster, found.away) : unfinishedChange(other));
+  const [compared, behind] =
+    order.isPreview && inTheWay === null
+      ? await Promise.all([continues ? NOT_COMPARED : compare(parts, cluster, source), whyBehind(parts, cluster)])
+      : [NOT_COMPARED, null];
   const releaseVersion = parts.resources.nodeBundleVersion;
-  return { ...found, ...compared, cluster, generation: generationOf(before), source, behind, releaseVersion };
+  return { ...found, ...compared, cluster, generation: generationOf(before), source, behind, inTheWay, releaseVersion };
 }
 
-/** Hosts that do not answer are left out anyway. Throws FailureError `unfinishedChange`. */
-export function refuseHalfAbandoned({ store, hosts }: ClusterContext, cluster: StoredCluster, away: readonly string[]) {
+/** Hosts that do not answer are left out anyway. */
+export function halfAbandoned({ store, hosts }: ClusterContext, cluster: StoredCluster, away: readonly string[]) {
   const waiting = store
     .listMembers(cluster.clusterId)
     .filter(({ nodeId }) => waitingForAbandon(cluster).includes(nodeId));
-  if (waiting.some(({ hostId }) => !away.includes(hosts.get(hostId).name))) refuseBeside(sayUnfinishedReseed(cluster));
+  const said = waiting.some(({ hostId }) => !away.includes(hosts.get(hostId).name)) && sayUnfinishedReseed(cluster);
+  return said ? unfinishedChange(said) : null;
 }
 
 async function sourceOf(parts: ClusterContext, cluster: StoredCluster, { source }: RestoreInPlace): Promise<Source> {
-  await parts.keysOf(cluster.clusterId).refuseWithoutKey(cluster.name);
   if (source.kind === 'backup') return fromBackupOrOrder(parts, cluster, source);
   // Otherwise folders that are not set aside yet would hide the cause.
   if (unfinishedReseed(cluster)?.kind !== 'undoRestore') refuseBeside(await stillUnfinished(parts, cluster));
@@ -85,11 +90,9 @@ async function sourceOf(parts: ClusterContext, cluster: StoredCluster, { source 
 
 /** An engine that has just started must first hear the nodes, which may have served since it was killed. */
 async function stillUnfinished({ store, nodes }: ClusterContext, cluster: StoredCluster): Promise<Advice | null> {
-  const { clusterId } = cluster;
-  const wait = { clusterId, timeoutMs: limitMs.reports, signal: new AbortController().signal };
   if (unfinishedGeneration(cluster) !== null)
-    await follow(nodes, wait, ({ members }) => members.every(({ fresh }) => fresh) || null);
-  return unfinishedGeneration(store.cluster(clusterId));
+    await awaitReports(nodes, cluster, ({ members }) => members.every(({ fresh }) => fresh));
+  return unfinishedGeneration(store.cluster(cluster.clusterId));
 }
 
 async function circumstancesOf({ store, hosts, dates, clock, port }: ClusterContext, cluster: StoredCluster) {

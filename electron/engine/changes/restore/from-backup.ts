@@ -1,9 +1,9 @@
 import { stat } from 'node:fs/promises';
-import { formatBytes, formatDuration, roughly } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration, roughly } from '../../../../cluster-node/contract/wording.ts';
 import type { BackupContent } from '../../../contract/backup.ts';
 import { describeMoment } from '../../../contract/restore.ts';
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
-import { type Advice, advice } from '../../state/failures/pure/advice.ts';
+import type { Advice } from '../../state/failures/pure/advice.ts';
 import { utcTime } from '../../state/failures/pure/wording.ts';
 import { transferReport } from '../../state/operations/transfer.ts';
 import { generationOf, type StoredCluster } from '../../state/store/records.ts';
@@ -90,19 +90,11 @@ function namesOf({ file, revision }: { file: string; revision?: number | undefin
     : { title: `Restore revision ${revision} into ${name}`, name: `the data of revision ${revision}` };
 }
 
-function doubtsAbout(backup: BackupContent, { clusterId, name, settings }: StoredCluster): Advice[] {
+function doubtsAbout(backup: BackupContent, { clusterId, name }: StoredCluster): Advice[] {
   const doubts: Advice[] = [...(('replayed' in backup && backup.replayed?.doubts) || [])];
   if ('clusterId' in backup && backup.clusterId !== clusterId)
     doubts.push(
       `The backup is of another cluster: ${backup.clusterName} (${backup.clusterId}), not ${name} (${clusterId}).`,
-    );
-  const quotaBytes = settings?.quotaBytes;
-  if (quotaBytes !== undefined && backup.snapshotBytes > quotaBytes)
-    doubts.push(
-      advice(
-        `The backup has ${formatBytes(backup.snapshotBytes)} with its history, and the quota of ${name} is ${formatBytes(quotaBytes)}. If its keys alone exceed that, puts are refused after the restore.`,
-        { kind: 'readRunbook', runbook: 'quota-reached' },
-      ),
     );
   return doubts;
 }

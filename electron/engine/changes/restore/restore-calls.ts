@@ -1,4 +1,5 @@
 import { implement } from '@orpc/server';
+import { fromRestoreConsent } from '../../../contract/consent.ts';
 import { restoreCalls } from '../../../contract/restore.ts';
 import { failingAsCall } from '../../state/failures/failed-calls.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
@@ -23,7 +24,8 @@ export function restoreHandlers(parts: ProvisioningParts, moments: Moments) {
     run: os.run.handler(async ({ input: { confirmName, why, ...order } }) => {
       // A running change would otherwise be reported by its traces, such as data that is not set aside yet.
       refuseConflict(parts.operations, { cluster: parts.store.cluster(order.clusterId) });
-      const operation = await beginChange(parts, restore, { order, confirmName, why, consent: order.consent });
+      const consent = order.consent && fromRestoreConsent(order.clusterId, order.consent);
+      const operation = await beginChange(parts, restore, { order, confirmName, why, consent });
       const name = (order.source.kind === 'backup' && order.source.name) || '';
       noteRun(parts, order.clusterId, { name, operationId: operation.operationId });
       return operation;

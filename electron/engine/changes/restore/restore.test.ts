@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { fromRestoreConsent } from '../../../contract/consent.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import { asFounder, type StoredCluster } from '../../state/store/records.ts';
 import { type ClusterWork, type Rollout } from '../install/cluster/rollout.ts';
@@ -121,7 +122,8 @@ describe('the plan of a restore', () => {
   });
 
   it('stops if the facts are not those of the preview, or the data was replaced while the source was read', () => {
-    const { consent } = preview({});
+    const shown = preview({}).consent;
+    const consent = shown && fromRestoreConsent(cluster.clusterId, shown);
     const failures = [
       callFailure(planOf({}), consent),
       callFailure(planOf({ away: ['db3'] }), consent),

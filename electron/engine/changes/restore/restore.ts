@@ -2,7 +2,7 @@
  * Restores a cluster in place, from a backup or from data that was set aside. Everything that can fail without harm
  * comes before the nodes are stopped.
  */
-import type { RestoreConsent } from '../../../contract/consent.ts';
+import { asRestoreConsent, consentToData, type DataConsent } from '../../../contract/consent.ts';
 import type { KeyChanges, RestorePreview } from '../../../contract/restore.ts';
 import { counted } from '../../state/failures/pure/wording.ts';
 import { generationOf } from '../../state/store/records.ts';
@@ -28,7 +28,7 @@ import {
 import { LEASES_END } from '../install/plan/lease-words.ts';
 import { previewOfPlan } from '../runner/admission.ts';
 import { type Change, handedOn } from '../runner/change.ts';
-import { outdated, restoreChangedSince } from '../runner/data-consent.ts';
+import { dataChangedSince, outdated } from '../runner/data-consent.ts';
 import { judgeCommand, whoKeepsOldData } from './consent.ts';
 import { observeRestore, type RestoreFacts, type RestoreOrder } from './facts.ts';
 import { highestRevision } from './highest-revision.ts';
@@ -44,13 +44,16 @@ export const restore: Change<RestoreOrder, RestoreFacts, ProvisioningParts> = {
   plan(order, facts) {
     const { cluster, source } = facts;
     const found = consentOf(order, facts);
-    const change = restoreChangedSince(found, { ...found, generation: generationOf(cluster) });
-    const { steps, rollout } = found.continues ? continuing(facts) : beginning(order, facts, found);
+    const change = dataChangedSince(found, { ...found, generation: generationOf(cluster) });
+    const { steps, rollout } = found.data.continues ? continuing(facts) : beginning(order, facts, found);
     return {
       kind: 'clusterRestore',
       title: source.title,
       cluster,
-      refusals: [...refusalsOf(facts), ...(change === null ? [] : [outdated('restore', cluster.name, change)])],
+      refusals: [
+        ...(facts.inTheWay ? [facts.inTheWay] : refusalsOf(facts)),
+        ...(change === null ? [] : [outdated('restore', cluster.name, change)]),
+      ],
       warnings: warningsOf(facts),
       consent: found,
       confirms: {
@@ -59,6 +62,7 @@ export const restore: Change<RestoreOrder, RestoreFacts, ProvisioningParts> = {
       },
       lock: 'majority',
       ...keepsOrder,
+      resume: { order: { kind: 'continueChange', cluster: cluster.name, command: source.command(order.revisionBump) } },
       steps,
       outcome: () => outcomeOf(rollout(), source),
     };
@@ -75,30 +79,35 @@ export function previewOf(order: RestoreOrder, facts: RestoreFacts): RestorePrev
     'Users and roles are restored too. Name, endpoints, certificates and settings stay.',
     LEASES_END,
   ];
-  const said = consent.continues
+  const said = consent.data.continues
     ? {
         title: `Finish: ${title}`,
         facts: [about, 'This was begun before. What the cluster has acknowledged since is kept.'],
       }
     : { title, facts: [about, ...effects] };
-  return { ...said, ...planned, backup, ageMs, keys, consent };
+  return { ...said, ...planned, backup, ageMs, keys, consent: asRestoreConsent(consent) };
 }
 
 function consentOf(
   { revisionBump }: RestoreOrder,
   { cluster, generation, source, members, away }: RestoreFacts,
-): RestoreConsent {
+): DataConsent {
   const command = source.command(revisionBump);
-  return {
-    generation,
-    source: command.kind === 'restore' ? command.sha256 : String(command.generation),
-    nodeIds: members.map(({ nodeId }) => nodeId),
+  const { continues } = judgeCommand(cluster, command);
+  const data = {
     away: [...away],
-    continues: judgeCommand(cluster, command).continues,
+    continues,
+    source: command.kind === 'restore' ? command.sha256 : String(command.generation),
   };
+  return consentToData({
+    clusterId: cluster.clusterId,
+    generation,
+    members: members.map(({ nodeId }) => nodeId),
+    data,
+  });
 }
 
-function beginning({ revisionBump }: RestoreOrder, facts: RestoreFacts, accepted: RestoreConsent) {
+function beginning({ revisionBump }: RestoreOrder, facts: RestoreFacts, accepted: DataConsent) {
   const { cluster, source, hosts } = facts;
   const nodes = startedNodes(facts);
   const [next, handOn] = handedOn<NextGeneration>();
@@ -161,7 +170,7 @@ export async function makeSeed(rollout: Rollout, source: Source, bump: number): 
   return raisedAbove(made, { highest: highest.revision, bump });
 }
 
-function refuseOthersLeft({ parts, cluster, hosts, away }: Rollout, accepted: RestoreConsent): void {
+function refuseOthersLeft({ parts, cluster, hosts, away }: Rollout, accepted: DataConsent): void {
   const { voters, quorumSize } = parts.nodes.status(cluster.clusterId);
   const stopped = hosts.map(({ desired }) => desired.member.memberSlot);
   const change = whoKeepsOldData(accepted, {

@@ -1,14 +1,14 @@
 /** Plans a change, and decides whether it may begin. */
 import type { Consent } from '../../../contract/consent.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
-import { orderInTheWay } from '../../monitoring/status/unfinished-order.ts';
+import { orderInTheWay } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { failureAsAdvice, objections, textOf } from '../../state/failures/pure/advice.ts';
 import type { RunningOperation } from '../../state/operations/operations.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { type Accepted, type AnyOutline, type Change, type Looking, type RunnerContext, type Step } from './change.ts';
 import { busy, conflictOf, isConflict, sayRunning, unfinishedChange } from './conflicts.ts';
-import { consentOf, consentToStops, refuseOutdated } from './consent.ts';
+import { consentOf, refuseOutdated } from './consent.ts';
 import { withoutDoneSteps } from './progress.ts';
 
 export interface Request<Order> extends Accepted {
@@ -54,7 +54,7 @@ export function withConflicts(parts: Looking<RunnerContext>, plan: AnyOutline, {
   const { cluster, refusals = [] } = plan;
   const running = conflictOf(parts.operations, { ...plan, askedBy: request.askedBy });
   const isJudged = plan.unfinished || cluster === null || parts.store.getCluster(cluster.clusterId) === null;
-  const unfinished = isJudged ? null : orderInTheWay(parts.nodes.status(cluster.clusterId));
+  const unfinished = isJudged ? null : orderInTheWay(parts.nodes.status(cluster.clusterId), plan.kind);
   const conflicts = change.conflictsAsRefused
     ? [running && sayRunning(running), unfinished]
     : [running && busy(running, cluster), unfinished && unfinishedChange(unfinished)];
@@ -73,7 +73,7 @@ export function previewOfPlan(plan: Shown) {
 
 /** A plan's steps as every preview shows them. */
 export function runsOf({ steps }: Pick<Shown, 'steps'>): string[] {
-  return steps.flatMap(({ says = [], isDone }) => (isDone ? [] : says));
+  return steps.flatMap(({ says = [], isDone }) => (isDone === true ? [] : says));
 }
 
 /**
@@ -88,8 +88,7 @@ export function admit(parts: RunnerContext, plan: AnyOutline, accepted: Accepted
   const isLossRefusal = refusal instanceof FailureError && refusal.failure.kind === 'lossNotAccepted';
   if (consent && (refusal === undefined || isLossRefusal)) refuseOutdated(given, status(), consent);
   if (refusal !== undefined) throw refusal instanceof FailureError ? refusal : refusedBy(previewOfPlan(plan));
-  const planned = consentToStops(consent);
-  if (planned?.outage && acceptOutage === false)
+  if (consent?.outage && acceptOutage === false)
     throw new FailureError({
       kind: 'notAgreed',
       message: `${warnings.map(textOf).join(' ')} Nothing was changed.`,
@@ -102,8 +101,16 @@ export function admit(parts: RunnerContext, plan: AnyOutline, accepted: Accepted
       nextStep: `Type ${confirms.name} to confirm.`,
     });
   plan.admit?.(parts);
-  if (given !== undefined || acceptOutage === undefined) return consentToStops(given);
-  return { ...consentOf(status(), { outage: acceptOutage }), serving: planned?.serving ?? [] };
+  if (given !== undefined || acceptOutage === undefined) return given?.data ? undefined : given;
+  return { ...consentOf(status(), { outage: acceptOutage }), serving: consent?.serving ?? [] };
+}
+
+/** For `observe`: the failure of a check as a fact, which the plan lists among its refusals. null: it has passed. */
+export function refusalBy(check: Promise<unknown>): Promise<FailureError | null> {
+  return check.then(
+    () => null,
+    (error: unknown) => (error instanceof FailureError ? error : Promise.reject(error)),
+  );
 }
 
 /** Converts the refusals of a plan or preview to one failure. */

@@ -4,7 +4,7 @@
  * so the same order continues an interrupted change.
  */
 import type { Logger } from 'pino';
-import { type AnyConsent, type Consent } from '../../../contract/consent.ts';
+import { type Consent } from '../../../contract/consent.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { HostReader } from '../../hosts/port/host-port.ts';
 import type { NodePort, NodeReader } from '../../monitoring/live/node-port.ts';
@@ -61,7 +61,7 @@ export interface Plan<Context extends RunnerContext, Cluster = StoredCluster> {
   readonly refusals?: readonly (Advice | FailureError)[];
   readonly warnings?: readonly Advice[];
   /** What the operator accepts with this plan. The call fails if that is worse than the consent that came with it. */
-  readonly consent?: AnyConsent | undefined;
+  readonly consent?: Consent | undefined;
   /** Data is deleted or replaced, so `name` must be typed. `refusal` says why, if it was not. */
   readonly confirms?: { readonly name: string; readonly refusal: string } | null;
   readonly touches?: Touches | undefined;
@@ -70,7 +70,7 @@ export interface Plan<Context extends RunnerContext, Cluster = StoredCluster> {
    * `ends`: like `judged`, and its success finishes the restore or recovery.
    */
   readonly unfinished?: 'judged' | 'ends' | undefined;
-  /** What to store for an interruption. Missing: the desired state says what is left. */
+  /** What to store for an interruption. Missing: an interruption leaves nothing to continue. */
   readonly resume?: Resume | undefined;
   /**
    * `byStep`: a step takes the lock of a majority. `respect`: takes no lock, but fails while another console holds it.
@@ -88,8 +88,8 @@ export interface Plan<Context extends RunnerContext, Cluster = StoredCluster> {
 
 /** What the runner stores after each step, until the change has succeeded. */
 interface Resume extends Partial<Pick<UnfinishedChange, 'order' | 'skipsDone' | 'done' | 'progress'>> {
-  /** The cluster's id, or a digest of the order for a change of hosts. */
-  readonly key: string;
+  /** For a change of hosts: a digest of its order. Missing: the cluster's id. */
+  readonly key?: string;
 }
 
 type Outline<Context extends RunnerContext, Cluster> = Omit<Plan<Context, Cluster>, 'outcome'>;
@@ -109,8 +109,11 @@ export interface Step<Given> {
   readonly says?: string | readonly string[];
   /** Likewise, for a preview that lists them by host. */
   readonly saysOnHosts?: readonly { readonly host: string; readonly what: string }[];
-  /** The facts show that an earlier run has done it, so the preview leaves it out. It still runs, and checks that itself. */
-  readonly isDone?: boolean;
+  /**
+   * An earlier run has done it, so the preview leaves it out. It still runs, and checks that itself. `ifStored`: the
+   * facts do not tell, so the stored progress decides.
+   */
+  readonly isDone?: boolean | 'ifStored';
   /** Its rows in the operation. They are announced before the first step, and `run` fills them. */
   readonly rows?: readonly StepName[];
   /** It stops this node first. The runner holds that to the consent and takes the nodes' lock (`stop-voter.ts`). */
@@ -141,7 +144,7 @@ export function handedOn<T>(): [get: () => T, set: (value: T) => void] {
 /** What the operator has sent with the order. */
 export interface Accepted {
   /** The consent that came with the preview. */
-  readonly consent?: AnyConsent | undefined;
+  readonly consent?: Consent | undefined;
   /** false: refuse a plan whose consent includes an outage. */
   readonly acceptOutage?: boolean;
   readonly confirmName?: string | null;
@@ -163,6 +166,8 @@ export interface Work<Context extends RunnerContext, Cluster = StoredCluster> {
   /** Its signal also aborts when the lock is lost. */
   readonly run: OperationRun;
   readonly log: CommandLog;
+  /** Adds to the stored `done`, for a part of a step. */
+  readonly noteDone?: (key: string) => void;
   /** Missing: the call came without one, and said nothing about outages. */
   readonly consent?: Consent | undefined;
 }

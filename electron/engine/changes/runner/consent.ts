@@ -1,9 +1,9 @@
 /** Makes the consent that goes with a preview, and says where one no longer holds. Pure. */
 import { listed } from '../../../../cluster-node/contract/wording.ts';
-import { type AnyConsent, type Consent } from '../../../contract/consent.ts';
+import { type Consent } from '../../../contract/consent.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { outdated, recoveryChangedSince, restoreChangedSince } from './data-consent.ts';
+import { dataChangedSince, outdated } from './data-consent.ts';
 
 /** `serving`: member slots. */
 export function consentOf(
@@ -65,27 +65,15 @@ export function consentOutdated({ cluster }: ClusterStatus, changes: readonly st
 }
 
 /** Before the first change. Without `now`, only generation and members count. Throws FailureError `consentOutdated`. */
-export function refuseOutdated(given: AnyConsent | undefined, status: ClusterStatus, now?: AnyConsent): void {
+export function refuseOutdated(given: Consent | undefined, status: ClusterStatus, now?: Consent): void {
   if (given === undefined) return;
-  if (!('serving' in given)) return refuseOtherData(given, status, now ?? given);
-  const changes = now && 'serving' in now ? changesSince(given, now, status) : otherCluster(given, status);
+  const nodes = [...status.members, ...status.leaving];
+  const hostOf = (id: string) => status.hosts.get(nodes.find(({ nodeId }) => nodeId === id)?.hostId ?? '')?.name ?? id;
+  const ofData = now && dataChangedSince(given, now, hostOf);
+  if (ofData) throw outdated(given.data?.kept ? 'recovery' : 'restore', status.cluster.name, ofData);
+  const changes = given.data ? [] : now ? changesSince(given, now, status) : otherCluster(given, status);
   if (changes.length > 0) throw consentOutdated(status, changes, 'Nothing was changed.');
 }
-
-function refuseOtherData(
-  given: AnyConsent,
-  { cluster, members, leaving, hosts }: ClusterStatus,
-  now: AnyConsent,
-): void {
-  const hostOf = (id: string) =>
-    hosts.get([...members, ...leaving].find(({ nodeId }) => nodeId === id)?.hostId ?? '')?.name ?? id;
-  const ofRestore = 'source' in given && 'source' in now && restoreChangedSince(given, now);
-  const ofRecovery = 'keptUpTo' in given && 'keptUpTo' in now && recoveryChangedSince(given, now, hostOf);
-  if (ofRestore) throw outdated('restore', cluster.name, ofRestore);
-  if (ofRecovery) throw outdated('recovery', cluster.name, ofRecovery);
-}
-
-export const consentToStops = (consent?: AnyConsent) => (consent && 'serving' in consent ? consent : undefined);
 
 function namesOf({ members }: ClusterStatus, nodeIds: readonly string[]): string {
   return listed(members.filter(({ nodeId }) => nodeIds.includes(nodeId)).map(({ name }) => name));

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { onTestFinished } from 'vitest';
-import type { AnyConsent } from '../../../contract/consent.ts';
+import type { Consent } from '../../../contract/consent.ts';
 import type { Failure } from '../../../contract/model.ts';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { observedExample } from '../../monitoring/status/observed-example.ts';
@@ -32,7 +32,7 @@ export function fleetContext(clock = () => 1) {
 }
 
 /** How the call would fail with this consent, once the name is typed. */
-export function callFailure(plan: Pick<AnyOutline, 'refusals' | 'consent'>, consent?: AnyConsent): Failure | undefined {
+export function callFailure(plan: Pick<AnyOutline, 'refusals' | 'consent'>, consent?: Consent): Failure | undefined {
   const parts = {
     nodes: { status: () => clusterStatusOf(observedExample({ voters: 3 })) },
   } as unknown as RunnerContext;

@@ -19,6 +19,16 @@ export function follow<T>(port: Followed, wait: Wait, probe: (status: ClusterSta
   return port.observations.waitFor(() => probe(port.status(wait.clusterId)), { ...wait, isSlow });
 }
 
+/** The status once `holds` is true of it, or once all hosts have had time to report. */
+export async function awaitReports(
+  port: Followed,
+  { clusterId, signal = new AbortController().signal }: { clusterId: string; signal?: AbortSignal | undefined },
+  holds: (status: ClusterStatus) => boolean,
+): Promise<ClusterStatus> {
+  const wait = { clusterId, timeoutMs: limitMs.reports, signal };
+  return (await follow(port, wait, (now) => (holds(now) ? now : null))) ?? port.status(clusterId);
+}
+
 function hasStartingAgent(port: Followed, clusterId: string): boolean {
   try {
     return [...port.status(clusterId).hosts.values()].some(({ isAgentStarting }) => isAgentStarting);

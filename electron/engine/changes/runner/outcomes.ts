@@ -3,7 +3,7 @@ import { FailureError, failureOf, isAbort } from '../../state/failures/failure.t
 import { type Advice, asNextStep, joined, nextStepOf, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
 import { asSentence } from '../../state/failures/pure/wording.ts';
 import type { StepResult } from '../../state/operations/operations.ts';
-import type { Outcome } from './change.ts';
+import { type Outcome, type Step } from './change.ts';
 /** The outcome of a change that was one row of an operation. */
 export function resultOf(outcome: Outcome): StepResult & { detail: string } {
   return typeof outcome === 'string'
@@ -34,4 +34,10 @@ export function midway(error: unknown, done: string | undefined, wayOn: Advice |
     { ...failure, message, ...asNextStep(joined([nextStepOf(failure), wayOn])) },
     { cause: error },
   );
+}
+
+/** The step, with each of its errors replaced by what `explain` makes of it. */
+export function explained<Given>(step: Step<Given>, explain: (error: unknown, work: Given) => unknown): Step<Given> {
+  const run = async (work: Given) => step.run(work);
+  return { ...step, run: (work) => run(work).catch((error: unknown) => Promise.reject(explain(error, work))) };
 }

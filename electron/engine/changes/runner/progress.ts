@@ -1,48 +1,102 @@
-/** Stores how far a change has come, so that the status can name it and the same order continues it. */
+/** Stores the order, the consent and the progress of a change, so that the status names it and the same order continues it. */
+import type { Unfinished } from '../../monitoring/status/unfinished.ts';
+import { isAbort } from '../../state/failures/failure.ts';
+import { type StoredCluster, type UnfinishedChange } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import { unfinishedChangeOf } from '../../state/store/unfinished-change.ts';
-import { type AnyOutline, type AnyPlan, type AnyWork, type Looking, type RunnerContext, type Step } from './change.ts';
+import { unfinishedChangesOf } from '../../state/store/unfinished-change.ts';
+import type { AnyOutline, AnyPlan, AnyWork, Looking, RunnerContext, Step } from './change.ts';
 import { otherCluster } from './consent.ts';
+
+type AnyStep = Step<AnyWork>;
 
 const keyOf = ({ title, says, saysOnHosts = says }: { title: string; says?: unknown; saysOnHosts?: unknown }) =>
   JSON.stringify([title, saysOnHosts]);
 
-/** Leaves out the steps that an interrupted run has done. Equal steps count one by one, and the last step always stays. */
+/** Marks the steps that an interrupted run has done, or leaves them out. Equal steps count one by one. */
 export function withoutDoneSteps({ store, nodes }: Looking<RunnerContext>, plan: AnyPlan): AnyPlan {
-  const { cluster, resume, warnings = [] } = plan;
-  const stored = cluster && resume?.skipsDone && unfinishedChangeOf(store, cluster.clusterId, nodes.clock());
-  if (!stored || stored.done.length === 0 || stored.title !== plan.title) return plan;
-  if (stored.consent && otherCluster(stored.consent, nodes.status(cluster.clusterId)).length > 0) return plan;
-  const unmatched = [...stored.done];
-  const isOpen = (key: string) => {
-    const at = unmatched.indexOf(key);
-    if (at >= 0) unmatched.splice(at, 1);
-    return at < 0;
+  const { cluster, resume, title, steps, warnings = [] } = plan;
+  if (!cluster || !resume || !(resume.skipsDone || steps.some(({ isDone }) => isDone === 'ifStored'))) return plan;
+  const isSame = (one: UnfinishedChange) => one.title === title && one.order?.folder === resume.order?.folder;
+  const { done = [], consent } = unfinishedChangesOf(store, cluster.clusterId, nodes.clock()).find(isSame) ?? {};
+  if (done.length === 0) return plan;
+  const unmatched = [...done];
+  const wasDone = (step: AnyStep) => {
+    const at = unmatched.indexOf(keyOf(step));
+    return at >= 0 && unmatched.splice(at, 1).length > 0;
   };
+  const continued = { ...plan, resume: { ...resume, done } };
+  if (!resume.skipsDone)
+    return {
+      ...continued,
+      steps: steps.map((one) => (one.isDone === 'ifStored' ? { ...one, isDone: wasDone(one) } : one)),
+    };
+  if (consent && otherCluster(consent, nodes.status(cluster.clusterId)).length > 0) return plan;
   return {
-    ...plan,
-    steps: plan.steps.slice(plan.steps.map(keyOf).findIndex(isOpen)),
-    resume: { ...resume, done: stored.done },
+    ...continued,
+    steps: steps.slice(steps.findIndex((one) => !wasDone(one))),
     warnings: [...warnings, 'This continues an interrupted run, after the steps that it has done.'],
   };
 }
 
-/** Call the returned function with null before the first change, and with each step after it. */
-export function trackProgress({ parts, consent }: AnyWork, { title, resume }: AnyOutline) {
-  const done = [...(resume?.done ?? [])];
-  return (step: Step<AnyWork> | null): void => {
-    if (resume === undefined) return;
-    const { key, order, skipsDone = false, progress } = resume;
-    if (step) done.push(keyOf(step));
-    const atUnixMs = parts.clock();
-    parts.store.putUnfinishedChange(key, { title, order, consent, skipsDone, done, progress, atUnixMs });
+/** Call `begin` before the first change, and `note` with each step after it, or with the key of a part of one. */
+export function trackProgress({ parts: { store, clock }, consent: given }: AnyWork, plan: AnyOutline) {
+  const consent = given ?? plan.consent;
+  const { kind, title, steps, resume: { order, skipsDone = false, progress, done: before = [] } = {} } = plan;
+  const done = [...before];
+  const last = steps.findLast(({ risk }) => risk !== 'none');
+  let reached: string | undefined;
+  let [isStored, isOver] = [false, false];
+  const put = () => {
+    isStored = true;
+    const change = { kind, title, order, consent, skipsDone, done, reached, progress, atUnixMs: clock() };
+    putChange(store, plan, isOver ? null : change);
   };
+  const note = (step: AnyStep | string) => {
+    const key = typeof step === 'string' ? step : keyOf(step);
+    if (skipsDone || !done.includes(key)) done.push(key);
+    if (typeof step !== 'string' && step.says?.length) reached = step.title;
+    isOver ||= skipsDone && step === last;
+    put();
+  };
+  const fail = (error: unknown) => {
+    // Nothing else tells of such a change, so one that was refused at its first step is not unfinished.
+    if (skipsDone && isStored && done.length === 0 && !isAbort(error)) putChange(store, plan, null);
+    throw error;
+  };
+  return { begin: put, note, fail };
 }
 
-/** After the change has succeeded, and the hosts have that on record. */
-export function finish(store: FleetStore, { cluster, resume, unfinished }: AnyOutline): void {
-  if (resume) store.putUnfinishedChange(resume.key, null);
-  if (cluster && unfinished === 'ends') store.putCluster({ ...store.cluster(cluster.clusterId), order: undefined });
+/** A cluster has one change of each kind, and one new node for each host. null: the change is no longer unfinished. */
+function putChange(
+  store: FleetStore,
+  { kind, cluster, resume }: Pick<AnyOutline, 'kind' | 'cluster' | 'resume'>,
+  change: UnfinishedChange | null,
+): void {
+  const key = resume && (resume.key ?? cluster?.clusterId);
+  if (key === undefined) return;
+  const others = store
+    .listUnfinishedChanges(key)
+    .filter((one) => (one.kind ?? kind) !== kind || one.order?.host !== resume?.order?.host);
+  store.putUnfinishedChanges(key, change ? [change, ...others] : others);
+}
+
+/** After the change has succeeded, and the hosts have that on record. New data ends all earlier changes. */
+export function finish(store: FleetStore, plan: AnyOutline): void {
+  const { cluster, unfinished } = plan;
+  putChange(store, plan, null);
+  if (!cluster || unfinished !== 'ends') return;
+  store.putUnfinishedChanges(cluster.clusterId, []);
+  store.putCluster({ ...store.cluster(cluster.clusterId), order: undefined });
+}
+
+/** Forgets these changes. If hosts are left for an apply, the abandonment takes the place of the unfinished apply. */
+export function noteAbandoned({ store, clock }: RunnerContext, cluster: StoredCluster, given: readonly Unfinished[]) {
+  const { clusterId, name, lifecycle } = cluster;
+  const isKept = (one: UnfinishedChange) => !given.some(({ stored }) => stored?.title === one.title);
+  store.putUnfinishedChanges(clusterId, store.listUnfinishedChanges(clusterId).filter(isKept));
+  const order = { kind: 'abandonChange', cluster: name } as const;
+  const change = { kind: 'clusterCreate', title: '', order, skipsDone: false, done: [], atUnixMs: clock() };
+  if (lifecycle === 'incomplete') putChange(store, { kind: 'clusterCreate', cluster, resume: {} }, change);
 }
 
 /** After a failure, and at the start of an engine whose predecessor may have been killed. */

@@ -5,16 +5,17 @@ import { stopVoter } from './stop-voter.ts';
 
 /** The one loop over steps. The simulated fleet kills consoles by its log. */
 export async function runSteps(
-  work: AnyWork,
+  given: AnyWork,
   { name, plan }: { name: string; plan: AnyOutline },
   onDone?: (sentence: string) => void,
 ) {
+  const progress = trackProgress(given, plan);
+  const work = { ...given, noteDone: progress.note };
   const { parts, cluster, run, claim } = work;
   const { steps, lock } = plan;
   const names = { change: name, cluster: cluster?.name };
   parts.log.debug({ ...names, steps: steps.map(({ title }) => title) }, 'plan of a change');
   run.announce(steps.flatMap(({ rows = [] }) => rows));
-  const noteProgress = trackProgress(work, plan);
   let isChanging = false;
   for (const step of steps) {
     if (step.applies?.(work) === false) continue;
@@ -23,12 +24,12 @@ export async function runSteps(
       run.signal.throwIfAborted();
       if (!isChanging) await beforeFirstChange(work, plan);
       if (takesLock(lock) && lock !== 'byStep') await claim.take();
-      if (!isChanging) noteProgress(null);
+      if (!isChanging) progress.begin();
       isChanging = true;
     }
     await step.checkConsent?.(work);
-    if ((await runStep(work, step)) === UNKNOWN) return;
-    if (isChanging) noteProgress(step);
+    if ((await runStep(work, step).catch(progress.fail)) === UNKNOWN) return;
+    if (isChanging) progress.note(step);
     if (step.done) onDone?.(typeof step.done === 'function' ? step.done() : step.done);
   }
 }
@@ -43,7 +44,7 @@ async function beforeFirstChange({ parts, cluster, consent }: AnyWork, { lock }:
   if (consent !== undefined) refuseOutdated(consent, parts.nodes.status(cluster.clusterId));
 }
 
-function runStep(work: AnyWork, step: Step<AnyWork>): unknown {
+async function runStep(work: AnyWork, step: Step<AnyWork>): Promise<unknown> {
   const { parts, cluster, run } = work;
   if (step.stops === undefined) return step.run(work);
   if (cluster === null) throw new Error('only a change of a cluster can stop its nodes');

@@ -19,7 +19,7 @@ import {
   type Work,
 } from './change.ts';
 import { resultOf } from './outcomes.ts';
-import { finish, markInterrupted } from './progress.ts';
+import { finish, markInterrupted, withoutDoneSteps } from './progress.ts';
 import { runSteps, takesLock } from './run-steps.ts';
 import { watchPuts } from './stopped-puts.ts';
 
@@ -67,7 +67,7 @@ async function planWithin(work: AnyWork, { change, request }: Job) {
   const row = change.planLater?.row;
   const read = async () => {
     const facts = await change.observe(work.parts, request.order, work);
-    const plan = change.plan(request.order, facts);
+    const plan = withoutDoneSteps(work.parts, change.plan(request.order, facts));
     const consent = admit(work.parts, plan, request);
     return { state: 'succeeded', detail: row?.detail(facts) ?? null, plan, consent } as const;
   };

@@ -11,7 +11,7 @@ import { FailureError } from '../../state/failures/failure.ts';
 import { limitMs } from '../../state/failures/limits.ts';
 import { askForLock } from './ask-for-lock.ts';
 import { needsEveryVoter } from './consent.ts';
-import { follow, memberOf } from './follow.ts';
+import { awaitReports, follow, memberOf } from './follow.ts';
 import {
   besideMaintenance,
   canSpare,
@@ -108,8 +108,7 @@ async function checkOnNews(port: NodePort, stop: Stopping): Promise<undefined> {
   if (consent.outage) return;
   const sinceUnixMs = port.clock();
   const isNews = ({ fresh, observation }: MemberStatus) => !fresh || (observation?.observedAtUnixMs ?? 0) > sinceUnixMs;
-  const wait = { clusterId: consent.clusterId, timeoutMs: limitMs.reports, signal };
-  await follow(port, wait, ({ members }) => members.every(isNews) || null);
+  await awaitReports(port, { ...consent, signal }, ({ members }) => members.every(isNews));
   await checkStop(port, stop);
 }
 

@@ -66,7 +66,6 @@ export class Drills {
       probedNodes: (clusterId) => this.#probedNodes(clusterId),
       abandon: noStepOfDrills,
       disarm: noStepOfDrills,
-      abandonOrder: noStepOfDrills,
     };
   }
 

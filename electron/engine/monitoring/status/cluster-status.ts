@@ -172,6 +172,6 @@ export function writesPerSecondOf(status: ClusterStatus): number | null {
   return rates.length === 0 ? null : rates.reduce((sum, rate) => sum + rate, 0);
 }
 
-export function hostOf({ hosts }: ClusterStatus, { hostId }: { readonly hostId: string }): string {
+export function hostOf({ hosts }: Pick<ClusterStatus, 'hosts'>, { hostId }: { readonly hostId: string }): string {
   return hosts.get(hostId)?.name ?? hostId;
 }

@@ -56,7 +56,7 @@ it('ignores the claims of an earlier generation, and tells a console that is beh
     observedExample({ voters: 3, change: { 1: { sample: { generation: 2, configuration } }, 2: former, 3: former } }),
   );
   expect([status.voters, status.leader?.memberSlot]).toEqual([[1], 1]);
-  expect(unfinishedOf(status).map(({ advice }) => textOf(advice))).toEqual([
+  expect(unfinishedOf(status).flatMap(({ advice, isHidden }) => (isHidden ? [] : textOf(advice)))).toEqual([
     'Another console has recovered or restored orders. Take it over again.',
   ]);
 });

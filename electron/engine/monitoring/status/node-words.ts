@@ -62,26 +62,18 @@ function indispensable({ members, working, voters, cut, quorumSize }: ClusterSta
   return needed.map(({ name }) => `Writes stop if ${name} fails: the others cannot reach a quorum without it.`);
 }
 
+const VOUCHED: Reason = { one: '; its peers know that it works', many: '; their peers know that they work' };
+
 /** One sentence for each reason why members do not work. */
 export function losses(status: ClusterStatus): string[] {
-  const groups = new Map<string, { reason: Reason; names: string[] }>();
-  for (const member of status.members) {
-    const works =
-      status.working.includes(member.memberSlot) && (status.leader !== null || member.sample?.quorumConnected);
-    if (works || member.standing !== 'voter') continue;
-    const own = reasonOf(member, status);
-    const reason = status.vouchedFor.includes(member.memberSlot)
-      ? {
-          one: `${own.one}; its peers know that it works`,
-          many: `${own.many}; their peers know that they work`,
-        }
-      : own;
-    const group = groups.get(reason.many) ?? { reason, names: [] };
-    group.names.push(member.name);
-    groups.set(reason.many, group);
-  }
-  const sentences = [...groups.values()].map(({ reason, names }) =>
-    sentenceOf(`${listed(names)} ${names.length === 1 ? reason.one : reason.many}`),
+  const works = ({ memberSlot, sample }: MemberStatus) =>
+    status.working.includes(memberSlot) && (status.leader !== null || sample?.quorumConnected);
+  const lost = status.members.filter((member) => member.standing === 'voter' && !works(member));
+  const say = (member: MemberStatus, count: keyof Reason) =>
+    `${reasonOf(member, status)[count]}${status.vouchedFor.includes(member.memberSlot) ? VOUCHED[count] : ''}`;
+  const groups = Map.groupBy(lost, (member) => say(member, 'many'));
+  const sentences = [...groups].map(([many, same]) =>
+    sentenceOf(`${listed(same.map(({ name }) => name))} ${same[0] && same.length === 1 ? say(same[0], 'one') : many}`),
   );
   const isUnseen = holdingFaults(status.faults).length > 0 && groups.size === 0;
   return isUnseen ? ['An injected fault is active.'] : sentences;

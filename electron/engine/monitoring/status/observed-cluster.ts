@@ -5,39 +5,33 @@
  */
 
 import type { ConsolePath } from '../../../../cluster-node/contract/client-service.ts';
-import type { ClusterSettings } from '../../../../cluster-node/contract/cluster-settings.ts';
-import type { Duties } from '../../../../cluster-node/contract/duties.ts';
 import type { Generation } from '../../../../cluster-node/contract/generation.ts';
 import type { NodeAddresses } from '../../../../cluster-node/contract/node-addresses.ts';
-import type { MemberAddress } from '../../../../cluster-node/contract/node-config.ts';
 import type { NodeSample, ServiceState } from '../../../../cluster-node/contract/sample.ts';
 import type { Evidence } from '../../../../cluster-node/judgement/evidence.ts';
 import type { HostNetwork } from '../../../contract/host-network.ts';
 import type { Labelled } from '../../../contract/labels.ts';
-import type { ClusterView, Failure, FaultView, HostFacts } from '../../../contract/model.ts';
+import type { Failure, FaultView, HostFacts } from '../../../contract/model.ts';
 import type { ReseedCommand } from '../../../contract/reseed-command.ts';
 import type { KeysState } from '../../state/certificates/pure/keys-state.ts';
-import type { UnfinishedChange } from '../../state/store/records.ts';
+import {
+  type StoredCluster,
+  type StoredHost,
+  type StoredMember,
+  type UnfinishedChange,
+} from '../../state/store/records.ts';
 
 /** Maximum age of a current observation, in milliseconds. Samples arrive once a second. */
 export const FRESH_MS = 3000;
 
-/** The wanted state of a member. A `StoredMember` fits. */
-export interface MemberDesired extends NodeAddresses {
-  readonly nodeId: string;
-  readonly memberSlot: number;
-  readonly name: string;
-  readonly hostId: string;
-  readonly peerPort: number;
-  readonly clientPort: number;
+type Named = Pick<StoredMember, 'nodeId' | 'memberSlot' | 'name' | 'hostId' | 'peerPort' | 'clientPort'>;
+
+/** The desired state of a member. A `StoredMember` fits. */
+export interface MemberDesired extends NodeAddresses, Named, Pick<StoredMember, 'former' | 'isAbandoned'> {
   /** null or missing: the place's own folder. */
   readonly dataFolder?: string | null | undefined;
   /** Its data is being moved to another folder. */
   readonly moving?: { readonly to: string | null } | null;
-  /** A recovery has left it behind. */
-  readonly former?: { readonly hasStoodDown: boolean; readonly isRival?: boolean | undefined } | undefined;
-  /** It was given up while it joined, and the next apply is to remove it. */
-  readonly isAbandoned?: boolean | undefined;
 }
 
 export interface GenerationBeginning {
@@ -47,19 +41,9 @@ export interface GenerationBeginning {
   readonly seed?: { readonly isPlanted: boolean };
 }
 
-/** The wanted state of a cluster. A `StoredCluster` fits. */
-export interface ClusterDesired {
-  readonly clusterId: string;
-  readonly name: string;
-  readonly origin: ClusterView['origin'];
-  readonly createdAtUnixMs: number;
-  readonly lifecycle: ClusterView['lifecycle'];
-  readonly place: ClusterView['place'];
-  readonly heartbeatMs: number;
-  readonly electionTimeoutMs: number;
-  readonly settings?: ClusterView['settings'];
-  readonly duties?: Duties | undefined;
-  readonly generation?: Generation | undefined;
+/** The desired state of a cluster. A `StoredCluster` fits. */
+export interface ClusterDesired
+  extends Omit<StoredCluster, 'runtimeVersion' | 'releaseVersion' | 'founders' | 'beginnings' | 'order'> {
   /** How each generation after the first began. */
   readonly beginnings?: readonly GenerationBeginning[] | undefined;
   /** A restore or recovery that has not finished. */
@@ -71,14 +55,6 @@ export interface ClusterDesired {
         readonly abandon?: 'abandoning' | 'abandoned' | undefined;
       }
     | undefined;
-  /** Set while a destruction has deleted nothing. */
-  readonly beforeDestroy?: ClusterView['lifecycle'] | undefined;
-  readonly wasProvisioned?: boolean | undefined;
-  /** Set while other timeouts or settings wait for an apply. */
-  readonly lastApplied?:
-    | (Pick<ClusterView, 'heartbeatMs' | 'electionTimeoutMs'> & { settings: ClusterSettings })
-    | undefined;
-  readonly unmanaged?: MemberAddress[] | undefined;
 }
 
 /** Named as in the history. */
@@ -120,14 +96,7 @@ export interface HostConnection extends Labelled {
   readonly facts?: Pick<HostFacts, 'user' | 'serviceManager'> | null;
 }
 
-/** A `StoredHost` fits. */
-export interface FleetHost extends HostNetwork {
-  readonly hostId: string;
-  readonly name: string;
-  /** Both for SSH. */
-  readonly address: string;
-  readonly port: number;
-}
+export type FleetHost = HostNetwork & Pick<StoredHost, 'hostId' | 'name' | 'address' | 'port'>;
 
 /** What the open incidents know that one moment does not show. */
 export type Trends = Required<Pick<Evidence, 'slowCommits' | 'recurring'>>;
@@ -151,8 +120,8 @@ export interface ObservedCluster {
   readonly consoleProbes?: readonly ConsolePath[];
   /** The title of the change that this console is making. */
   readonly runningChange?: string | undefined;
-  /** What the runner has stored of a change that has not succeeded. */
-  readonly storedChange?: UnfinishedChange | null;
+  /** What the runner has stored of the changes that have not succeeded, newest first. */
+  readonly storedChanges?: readonly UnfinishedChange[];
   /** This console has lately stood still. */
   readonly isConsoleSlow?: boolean;
   readonly trends?: Trends | undefined;

@@ -4,10 +4,9 @@ import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 import { maintenanceOf } from './maintenance.ts';
 import { unfinishedOf } from './unfinished.ts';
-import { orderInTheWay } from './unfinished-order.ts';
 
 export function ownChangeOf(status: ClusterStatus): (OwnChange & { readonly advice: Advice }) | null {
-  const { runningChange: running, cluster } = status;
+  const { runningChange: running } = status;
   const held = maintenanceOf(status);
   const away = held && { nodeId: held.nodeId };
   if (running)
@@ -17,23 +16,16 @@ export function ownChangeOf(status: ClusterStatus): (OwnChange & { readonly advi
       clause: `“${running}” is running`,
       advice: `Wait until “${running}” has ended.`,
     };
+  const unfinished = unfinishedOf(status);
   // A former member is the result of a recovery that has finished.
-  const { clause, advice: wayOn } = unfinishedOf(status).find(({ kind }) => kind !== 'former') ?? {};
-  if (clause && wayOn)
-    return { state: orderInTheWay(status) === null ? 'interrupted' : 'blocking', clause, advice: wayOn };
+  const first = unfinished.find(({ kind, isHidden }) => kind !== 'former' && !isHidden);
+  const state = unfinished.some(({ blocks }) => blocks) ? 'blocking' : 'interrupted';
+  if (first) return { state, clause: first.clause, advice: first.advice };
   if (held !== undefined) {
     const host = status.hosts.get(held.hostId)?.name ?? held.hostId;
     const end = advice(`End the maintenance of ${host} when the work is done.`, { kind: 'endMaintenance', host });
     return { ...away, state: 'maintenance', clause: `${host} is in maintenance`, advice: end };
   }
-  if (cluster.lastApplied === undefined) return null;
-  return {
-    state: 'unapplied',
-    clause: 'new settings are not applied',
-    advice: advice(
-      'Apply the plan to give the nodes the new settings, or abandon them.',
-      { kind: 'applyPlan', cluster: cluster.name },
-      { kind: 'abandonChange', cluster: cluster.name },
-    ),
-  };
+  const settings = unfinished.find(({ kind }) => kind === 'settings');
+  return settings ? { state: 'unapplied', clause: settings.clause, advice: settings.advice } : null;
 }

@@ -1,11 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { remediesOf } from '../../state/failures/pure/advice.ts';
 import { healthOf } from './cluster-health.ts';
-import { clusterStatusOf } from './cluster-status.ts';
+import { type ClusterStatus, clusterStatusOf } from './cluster-status.ts';
 import { newestServed } from './generations.ts';
 import type { ClusterDesired } from './observed-cluster.ts';
 import { type Change, NOW, observedExample } from './observed-example.ts';
-import { orderBeforeApply, orderInTheWay, unfinishedReseed } from './unfinished-order.ts';
+import { orderInTheWay } from './unfinished.ts';
+import { unfinishedReseed } from './unfinished-order.ts';
 
 const generation = { number: 2, startedAtUnixMs: NOW, nextMemberSlot: 4 };
 const command = { kind: 'restore', file: '/night.backup', sha256: 'a', revisionBump: 1 } as const;
@@ -17,6 +18,8 @@ function statusOf(cluster: Partial<ClusterDesired>, change: Record<number, Chang
   const example = observedExample({ voters: 3, change });
   return clusterStatusOf({ ...example, cluster: { ...example.cluster, lifecycle: 'incomplete', ...cluster } });
 }
+
+const orderBeforeApply = (status: ClusterStatus) => orderInTheWay(status, 'clusterCreate');
 
 const waysOf = (found: ReturnType<typeof orderInTheWay>) =>
   remediesOf([found]).remedies?.map(({ kind }) => kind) ?? null;
@@ -36,6 +39,16 @@ describe('an unfinished restore', () => {
 
   it('is continued with its own arguments', () => {
     expect(remediesOf([orderInTheWay(statusOf({ order }))]).remedies?.[0]?.command).toEqual(command);
+  });
+
+  it('that is seen to serve is in the way without the advice to abandon it', () => {
+    const whole = statusOf({});
+    const { cluster } = statusOf({ order, ...begun(false) });
+    const members = whole.members.map((one) => ({
+      ...one,
+      sample: one.sample && { ...one.sample, generation: 2, hasServed: true },
+    }));
+    expect(waysOf(orderInTheWay({ ...whole, cluster, members }))).toEqual(['continueChange']);
   });
 
   it('of an earlier release lets only an apply through, and a recovery not even that', () => {

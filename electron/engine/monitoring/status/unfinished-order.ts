@@ -1,16 +1,14 @@
 /**
- * Restores, recoveries and destructions that did not finish. Each keeps its order: only the same command continues it,
+ * Restores and recoveries that did not finish. Each keeps its order: only the same command continues it,
  * and until it is finished or abandoned, other changes are refused. Pure.
  */
+import type { Remedy } from '../../../contract/remedies.ts';
 import type { ReseedCommand } from '../../../contract/reseed-command.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 import type { ClusterDesired } from './observed-cluster.ts';
 
-type Cluster = Pick<
-  ClusterDesired,
-  'name' | 'lifecycle' | 'generation' | 'beginnings' | 'order' | 'beforeDestroy' | 'wasProvisioned'
->;
+type Cluster = Pick<ClusterDesired, 'name' | 'lifecycle' | 'generation' | 'beginnings' | 'order' | 'wasProvisioned'>;
 
 /**
  * `stopping`: nodes may be stopped and fenced, and no data was touched. `begun`: the new generation is the desired state.
@@ -72,30 +70,23 @@ export function sayUnfinishedReseed(cluster: Cluster): Advice | null {
   const { kind, stage, sinceUnixMs, command } = found;
   const [what, effect] = words[kind];
   const ofTime = `${what} (${new Date(sinceUnixMs).toISOString().slice(0, 16).replace('T', ' ')} UTC)`;
-  const abandon = { kind: 'abandonChange', cluster: cluster.name } as const;
+  const remedy = (to: Remedy['kind']) => ({ kind: to, cluster: cluster.name });
+  const [abandon, apply] = [remedy('abandonChange'), remedy('applyPlan')];
+  const left = `${ofTime} did not finish`;
   // Only the recovery itself looks whether the lost majority is back.
   if (command === null && kind === 'recover')
-    return advice(`${ofTime} did not finish. Continue it: it ${effect}.`, {
-      kind: 'recoverCluster',
-      cluster: cluster.name,
-    });
+    return advice(`${left}. Continue it: it ${effect}.`, remedy('recoverCluster'));
   if (command === null && stage === 'served')
-    return advice(`${ofTime} did not finish, but its nodes have served. Apply the plan, which keeps their writes.`, {
-      kind: 'applyPlan',
-      cluster: cluster.name,
-    });
-  if (command === null)
-    return advice(
-      `${ofTime} did not finish. Apply the plan to continue: it ${effect}. The data from before is set aside, and you can go back to it afterwards.`,
-      { kind: 'applyPlan', cluster: cluster.name },
-    );
+    return advice(`${left}, but its nodes have served. Apply the plan, which keeps their writes.`, apply);
+  const wayBack = 'The data from before is set aside, and you can go back to it afterwards.';
+  if (command === null) return advice(`${left}. Apply the plan to continue: it ${effect}. ${wayBack}`, apply);
   const goOn = { kind: 'continueChange', cluster: cluster.name, command } as const;
   switch (stage) {
     case 'served':
       return advice(
-        `${ofTime} did not finish, but its nodes have served. Continue it or apply the plan: either keeps their writes.`,
+        `${left}, but its nodes have served. Continue it or apply the plan: either keeps their writes.`,
         goOn,
-        { kind: 'applyPlan', cluster: cluster.name },
+        apply,
       );
     case 'abandoning':
       return advice(`${ofTime} is partly abandoned. Abandon it again to finish that.`, abandon);
@@ -106,7 +97,7 @@ export function sayUnfinishedReseed(cluster: Cluster): Advice | null {
       );
     default:
       return advice(
-        `${ofTime} did not finish. Continue it: it ${effect}. Or abandon it: the nodes then start with the data that they had.`,
+        `${left}. Continue it: it ${effect}. Or abandon it: the nodes then start with the data that they had.`,
         goOn,
         abandon,
       );
@@ -117,39 +108,6 @@ export function sayUnfinishedReseed(cluster: Cluster): Advice | null {
 export function unfinishedGeneration(cluster: Cluster): Advice | null {
   const stage = unfinishedReseed(cluster)?.stage;
   return stage === 'served' || stage === 'abandoned' ? null : sayUnfinishedReseed(cluster);
-}
-
-/** A destruction by an earlier release or another console left no note, but nodes that all work have their data. */
-export function hasDeletedNothing({ cluster, members, voters, working }: ClusterStatus): boolean {
-  const isWhole = voters.length > 0 && working.length === voters.length && members.length >= voters.length;
-  return cluster.beforeDestroy !== undefined || isWhole;
-}
-
-export function sayUnfinishedDestroy(cluster: string, isWhole: boolean): Advice {
-  const destroy = { kind: 'destroyCluster', cluster } as const;
-  return isWhole
-    ? advice(
-        `A destruction of ${cluster} did not finish, and has deleted nothing. Destroy it again to continue, or abandon that.`,
-        destroy,
-        { kind: 'abandonChange', cluster },
-      )
-    : advice(`${cluster} is partly removed from its hosts. Destroy it again to continue.`, destroy);
-}
-
-/** What must be continued or abandoned before any other change. null: nothing. */
-export function orderInTheWay(status: ClusterStatus): Advice | null {
-  const { cluster } = status;
-  return cluster.lifecycle === 'destroying'
-    ? sayUnfinishedDestroy(cluster.name, hasDeletedNothing(status))
-    : unfinishedGeneration(cluster);
-}
-
-/** Like `orderInTheWay`. An apply continues a restore that an earlier release has left, whose arguments are unknown. */
-export function orderBeforeApply(status: ClusterStatus): Advice | null {
-  const { command, kind } = unfinishedReseed(status.cluster) ?? {};
-  return command === null && kind !== 'recover' && status.cluster.lifecycle !== 'destroying'
-    ? null
-    : orderInTheWay(status);
 }
 
 /** An abandoned order has not put these nodes' data back. It is then their present data that lies set aside. */

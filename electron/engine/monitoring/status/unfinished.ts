@@ -1,162 +1,338 @@
-/** Changes of a cluster that were started and not finished, each with the way to finish it. Pure. */
+/** The changes of a cluster that were begun and not finished, each with the ways to continue and to abandon it. Pure. */
 
+import type { Operation } from '../../../contract/model.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
-import { sayLaterAuthority, underLaterAuthority, unfinishedKeys } from '../../state/certificates/pure/keys-state.ts';
-import { type Advice, advice, joined } from '../../state/failures/pure/advice.ts';
+import { notAppliedOf } from '../../../contract/settings.ts';
+import {
+  type Abandoned,
+  sayLaterAuthority,
+  underLaterAuthority,
+  unfinishedKeys,
+} from '../../state/certificates/pure/keys-state.ts';
+import { type Advice, advice, joined, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
+import type { UnfinishedChange } from '../../state/store/records.ts';
 import { type ClusterStatus, hostOf, isServing } from './cluster-status.ts';
 import { sayLaterGeneration, sayRival } from './generations.ts';
 import { isMissing } from './lost-quorum.ts';
 import type { MemberStatus } from './member-status.ts';
-import { adviceWhileMissing } from './next-steps.ts';
+import { adviceWhileMissing, nextStepsOf } from './next-steps.ts';
 import type { MemberDesired } from './observed-cluster.ts';
-import { isSeenToServe, isUnproven, orderInTheWay, sayUnfinishedReseed, unfinishedReseed } from './unfinished-order.ts';
+import {
+  isSeenToServe,
+  isUnproven,
+  sayUnfinishedReseed,
+  unfinishedGeneration,
+  unfinishedReseed,
+  waitingForAbandon,
+} from './unfinished-order.ts';
 
-interface Unfinished {
-  readonly kind: 'behind' | 'order' | 'apply' | 'steps' | 'members' | 'former' | 'certificates';
+export interface Unfinished {
+  /** `reseed`: a restore or recovery. `waiting`: an abandoned one that waits for a host. `steps`: a change that only the runner knows of. */
+  readonly kind:
+    | 'behind'
+    | 'destruction'
+    | 'reseed'
+    | 'waiting'
+    | 'apply'
+    | 'steps'
+    | 'members'
+    | 'former'
+    | 'certificates'
+    | 'settings';
   /** For the headline. */
   readonly clause: string;
   readonly advice: Advice;
+  /** What the runner has of it. Missing: another console or an earlier release began it. */
+  readonly stored?: UnfinishedChange | undefined;
+  /** The status does not list it, because another one comes first, or nothing of it has begun. */
+  readonly isHidden?: boolean;
+  /** The changes that it refuses. */
+  readonly blocks?: 'all' | 'allButApply' | false;
+  /** What abandoning it does. Missing: nothing. */
+  readonly ifAbandoned?: string | undefined;
+  /** Why it cannot be abandoned. */
+  readonly stays?: readonly Advice[];
+  /** The node that is joining. */
+  readonly nodeId?: string;
 }
-
-const ORDERS = { restore: 'a restore', undoRestore: 'going back to earlier data', recover: 'a recovery' };
 
 const all = (kind: Unfinished['kind'], clause: string, texts: readonly Advice[]) =>
   texts.map((one) => ({ kind, clause, advice: one }));
 
-/** The most pressing first. The status, its remedies and `abandon` all ask this. */
+const storedAs = ({ storedChanges = [] }: ClusterStatus, kind: Operation['kind'], host?: string) =>
+  storedChanges.find((one) => one.kind === kind && one.order?.host === host);
+
+const abandon = ({ cluster }: ClusterStatus): Remedy => ({ kind: 'abandonChange', cluster: cluster.name });
+
+/** The most pressing first. The status, its remedies, the runner's conflicts and `abandon` all ask this. */
 export function unfinishedOf(status: ClusterStatus): Unfinished[] {
-  // A console that is behind would advise on members that the cluster no longer has.
   const behind = all('behind', 'another console has changed the cluster', sayBehind(status));
-  if (behind.length > 0) return behind;
-  return [
-    ...unfinishedSetup(status),
-    ...all('steps', 'the last change did not finish', unfinishedSteps(status)),
-    ...all('members', 'a change of members did not finish', unfinishedMembers(status)),
+  const open: Unfinished[] = [
+    ...(status.cluster.lifecycle === 'destroying' ? [destruction(status)] : reseed(status)),
+    ...apply(status),
+    ...steps(status),
+    ...unfinishedMembers(status),
     ...all('former', 'a former member is left', formerMembers(status)),
-    ...all('certificates', 'a change of certificates is unfinished', unfinishedKeys(status)),
+    ...certificates(status),
+    ...settings(status),
   ];
+  const abandoned = toAbandon(open);
+  const canAbandon = abandoned.every(({ stays = [] }) => stays.length === 0);
+  const completed = (one: Unfinished): Unfinished => {
+    const isOffered = ({ kind }: Remedy) => kind !== 'abandonChange' || (canAbandon && abandoned.includes(one));
+    const reached = one.stored?.reached ? ` Its last finished step was “${one.stored.reached}”.` : '';
+    const said = advice(
+      `${textOf(one.advice)}${reached}`,
+      ...(remediesOf([one.advice]).remedies ?? []).filter(isOffered),
+    );
+    // A console that is behind would advise on members that the cluster no longer has.
+    return { ...one, advice: said, isHidden: one.isHidden || behind.length > 0 };
+  };
+  return [...behind, ...open.map(completed)];
 }
 
-export function sayBehind(status: ClusterStatus): Advice[] {
+/**
+ * What one abandonment gives up: a destruction, restore or recovery alone, or else all the others together. Clients may
+ * have new files already, so a replacement of certificates is never given up along with another change.
+ */
+export function toAbandon(unfinished: readonly Unfinished[]): Unfinished[] {
+  const of = (...kinds: Unfinished['kind'][]) => unfinished.filter(({ kind }) => kinds.includes(kind));
+  const groups = [of('destruction', 'reseed'), of('apply', 'steps', 'members', 'settings'), of('certificates')];
+  return groups.find((group) => group.length > 0) ?? [];
+}
+
+/** What must be continued or abandoned before a change of this kind. null: nothing. */
+export function orderInTheWay(status: ClusterStatus, kind?: Operation['kind']): Advice | null {
+  const isInTheWay = ({ blocks }: Unfinished) => blocks === 'all' || (blocks && kind !== 'clusterCreate');
+  return unfinishedOf(status).find(isInTheWay)?.advice ?? null;
+}
+
+function sayBehind(status: ClusterStatus): Advice[] {
   const later = underLaterAuthority(status.members, status.keys);
   if (later === undefined) return sayLaterGeneration(status);
   return [sayLaterAuthority(status.cluster.name, status.hosts.get(later.hostId)?.name)];
 }
 
 /** The nodes that do not vote yet, or no longer. */
-export function joiningOf({ members }: ClusterStatus): MemberStatus[] {
+function joiningOf({ members }: ClusterStatus): MemberStatus[] {
   return members.filter(({ standing }) => standing !== 'voter');
 }
 
-/** Giving up a node that has become a voter unseen could take the quorum for good. */
-export function mayHaveJoined(status: ClusterStatus): boolean {
-  return joiningOf(status).length > 0 && isServing(status) !== true;
+function destruction(status: ClusterStatus): Unfinished {
+  const { members, voters, working } = status;
+  const { name: cluster, beforeDestroy } = status.cluster;
+  const destroy = { kind: 'destroyCluster', cluster } as const;
+  // A destruction by an earlier release or another console left no note, but nodes that all work have their data.
+  const isWhole = voters.length > 0 && working.length === voters.length && members.length >= voters.length;
+  const stored = storedAs(status, 'clusterDestroy');
+  const found = { kind: 'destruction', clause: 'its destruction did not finish', blocks: 'all', stored } as const;
+  if (beforeDestroy === undefined && !isWhole)
+    return {
+      ...found,
+      advice: advice(`${cluster} is partly removed from its hosts. Destroy it again to continue.`, destroy),
+      stays: [advice(`${cluster} is partly deleted, which cannot be undone. Destroy it again to finish.`, destroy)],
+    };
+  const text = `A destruction of ${cluster} did not finish, and has deleted nothing. Destroy it again to continue, or abandon that.`;
+  return {
+    ...found,
+    advice: advice(text, destroy, abandon(status)),
+    ifAbandoned: `${cluster} is to stay, with its data.`,
+  };
 }
 
-function abandoning(status: ClusterStatus): Remedy[] {
-  return mayHaveJoined(status) ? [] : [{ kind: 'abandonChange', cluster: status.cluster.name }];
-}
+const RESEEDS = { restore: 'a restore', undoRestore: 'going back to earlier data', recover: 'a recovery' };
 
-function unfinishedSetup(status: ClusterStatus): Unfinished[] {
-  const { name: cluster, lifecycle, lastApplied } = status.cluster;
-  const reseed = lifecycle === 'destroying' ? null : unfinishedReseed(status.cluster);
-  const served =
-    reseed?.stage === 'begun' &&
-    reseed.command &&
-    isSeenToServe(status) &&
-    advice('The new data has served. Continue the change, which keeps its writes.', {
-      kind: 'continueChange',
-      cluster,
-      command: reseed.command,
-    });
-  const ofOrder =
-    served && lifecycle !== 'provisioning'
-      ? [served]
-      : [orderInTheWay(status) ?? sayUnfinishedReseed(status.cluster) ?? []].flat();
-  const order = all('order', `${reseed ? ORDERS[reseed.kind] : 'its destruction'} did not finish`, ofOrder);
-  if (lifecycle !== 'incomplete' || (reseed && reseed.stage !== 'abandoned')) return order;
-  // An apply would fail again on what is pending or half there, and refuses a host that was emptied.
-  const giveUp = lastApplied !== undefined || joiningOf(status).length > 0 ? abandoning(status) : [];
-  const missing = status.members.find((member) => isMissing(status, member));
-  const next = missing
-    ? [adviceWhileMissing(status, missing), advice('Then apply the plan.', ...giveUp)]
-    : [advice('Apply the plan to continue.', { kind: 'applyPlan', cluster }, ...giveUp)];
+function reseed(status: ClusterStatus): Unfinished[] {
+  const { cluster, members, leaving, hosts } = status;
+  const [found, said] = [unfinishedReseed(cluster), sayUnfinishedReseed(cluster)];
+  if (found === null || said === null) return [];
+  const { kind, stage, command } = found;
+  const clause = `${RESEEDS[kind]} did not finish`;
+  const isBlocking = unfinishedGeneration(cluster) !== null;
+  if (command === null) {
+    // Its arguments are unknown, so an apply continues a restore.
+    const blocks = isBlocking && (kind === 'recover' ? 'all' : 'allButApply');
+    const stays = ['An earlier release began it, so it can only be finished and then undone.', said];
+    return [{ kind: 'reseed', clause, advice: said, blocks, stays }];
+  }
+  const waiting = [...members, ...leaving].filter(({ nodeId }) => waitingForAbandon(cluster).includes(nodeId));
+  if (stage === 'abandoned' && waiting.length > 0 && !waiting.some(({ hostId }) => hosts.get(hostId)?.agentConnected))
+    return all('waiting', clause, [said]);
+  const goOn = { kind: 'continueChange', cluster: cluster.name, command } as const;
+  const isSeen = stage === 'begun' && isSeenToServe(status);
+  const cannot = advice(
+    'The new data has served, so it cannot be abandoned. Continue the change, and then undo it.',
+    goOn,
+  );
   return [
-    ...order,
-    ...all('apply', 'the last change did not finish', [joined(['The last change did not finish.', ...next])]),
+    {
+      kind: 'reseed',
+      clause,
+      advice: isSeen ? advice('The new data has served. Continue the change, which keeps its writes.', goOn) : said,
+      stored: storedAs(status, kind === 'recover' ? 'clusterRecover' : 'clusterRestore'),
+      blocks: isBlocking && 'all',
+      stays: isSeen || stage === 'served' ? [cannot] : [],
+      ifAbandoned:
+        'The nodes get the data from before back, and start with it. If the new data has taken a write by then, nothing is abandoned.',
+    },
   ];
 }
 
-function unfinishedSteps(status: ClusterStatus): Advice[] {
-  if (!status.storedChange?.skipsDone) return [];
-  const { title, done, order } = status.storedChange;
-  const text = `“${title}” did not finish. Run it again to continue with step ${done.length + 1}, or abandon it.`;
-  return [advice(text, ...(order ? [order] : []), ...abandoning(status))];
+function apply(status: ClusterStatus): Unfinished[] {
+  const { name: cluster, lifecycle, lastApplied } = status.cluster;
+  if (lifecycle !== 'incomplete' || (unfinishedReseed(status.cluster)?.stage ?? 'abandoned') !== 'abandoned') return [];
+  const stored = storedAs(status, 'clusterCreate');
+  const [clause, goOn] =
+    stored?.order?.kind === 'abandonChange'
+      ? ['last change was abandoned', 'Apply the plan, which makes all hosts alike again.']
+      : ['last change did not finish', 'Apply the plan to continue.'];
+  // An apply would fail again on what is pending or half there, and refuses a host that was emptied.
+  const giveUp = lastApplied !== undefined || joiningOf(status).length > 0 ? [abandon(status)] : [];
+  const missing = status.members.find((member) => isMissing(status, member));
+  const next = missing
+    ? [adviceWhileMissing(status, missing), advice('Then apply the plan.', ...giveUp)]
+    : [advice(goOn, { kind: 'applyPlan', cluster }, ...giveUp)];
+  return [{ kind: 'apply', clause: `the ${clause}`, advice: joined([`The ${clause}.`, ...next]), stored }];
 }
 
-function unfinishedMembers(status: ClusterStatus): Advice[] {
+function steps(status: ClusterStatus): Unfinished[] {
+  return (status.storedChanges ?? [])
+    .filter(({ skipsDone }) => skipsDone)
+    .map((stored) => ({
+      kind: 'steps',
+      clause: 'the last change did not finish',
+      advice: advice(
+        `“${stored.title}” did not finish. Run it again to continue, or abandon it.`,
+        ...(stored.order ? [stored.order] : []),
+        abandon(status),
+      ),
+      stored,
+      ifAbandoned: `The rest of “${stored.title}” is given up. What it has done stays.`,
+    }));
+}
+
+function settings(status: ClusterStatus): Unfinished[] {
+  const { cluster } = status;
+  if (cluster.lastApplied === undefined) return [];
+  const text = 'Apply the plan to give the nodes the new settings, or abandon them.';
+  return [
+    {
+      kind: 'settings',
+      clause: 'new settings are not applied',
+      advice: advice(text, { kind: 'applyPlan', cluster: cluster.name }, abandon(status)),
+      isHidden: true,
+      ifAbandoned: `Timeouts and settings go back to those that were last applied. Given up: ${notAppliedOf(cluster).join(', ')}.`,
+    },
+  ];
+}
+
+const afterKeys: Readonly<Record<Abandoned, string>> = {
+  sameAuthority: 'The nodes are to keep the certificates that were issued for them so far.',
+  oldAuthority:
+    "The replacement of the CA is given up, and the clients' files on this computer fit the present one again. After the apply, clients with files of the given-up CA are refused.",
+  newAuthority:
+    'The old CA cannot be brought back, so the new one is to be the only one, without further stages. After the apply, clients need the files that are on this computer, and writes may pause for some seconds.',
+};
+
+function certificates(status: ClusterStatus): Unfinished[] {
+  const { keys } = status;
+  const stored = keys?.replacement === 'interrupted' ? storedAs(status, 'certificatesRotate') : undefined;
+  const texts = unfinishedKeys(status);
+  const why = whyKeysStay(status);
+  const ofReplacement = {
+    stored,
+    ifAbandoned: keys?.ifAbandoned && afterKeys[keys.ifAbandoned],
+    stays: why ? [why, ...texts] : [],
+  };
+  // The replacement comes after the nodes that an earlier one has left out.
+  return all('certificates', 'a change of certificates is unfinished', texts).map((one, at) =>
+    at === texts.length - 1 ? { ...one, ...ofReplacement } : one,
+  );
+}
+
+function whyKeysStay({ keys, members }: ClusterStatus): string | null {
+  if (!keys?.replacement) return null;
+  if (keys.ifAbandoned === undefined)
+    return 'This replacement cannot be abandoned, because this computer does not have the key of the other CA.';
+  const isEarlier = members.some(({ sample }) => sample !== null && sample.certificates === undefined);
+  return keys.ifAbandoned === 'newAuthority' && isEarlier
+    ? 'This replacement cannot be abandoned any more, because nodes of an earlier release must go through its stages.'
+    : null;
+}
+
+function unfinishedMembers(status: ClusterStatus): Unfinished[] {
   const { members, leaving } = status;
   const { name: cluster, lifecycle } = status.cluster;
+  const clause = 'a change of members did not finish';
   const on = (member: MemberDesired) => `${member.name} on ${hostOf(status, member)}`;
   const folderOf = ({ dataFolder }: MemberDesired) => (dataFolder ? { folder: dataFolder } : {});
+  const storedFor = (member: MemberDesired) => storedAs(status, 'membersChange', hostOf(status, member));
   // Only the stored order tells a replacement on another host from an addition.
-  const { kind, node: replaced, host } = status.storedChange?.order ?? {};
-  const replacedBy = (member: MemberDesired) =>
-    [...members, ...leaving].find(({ name, hostId }) =>
-      kind === 'replaceNode' && host === hostOf(status, member)
-        ? name === replaced
-        : hostId === member.hostId && name !== member.name,
+  const replacedBy = (member: MemberDesired) => {
+    const { kind, node } = storedFor(member)?.order ?? {};
+    return [...members, ...leaving].find(({ name, hostId }) =>
+      kind === 'replaceNode' ? name === node : hostId === member.hostId && name !== member.name,
     );
-  const joining = lifecycle === 'provisioned' ? joiningOf(status) : [];
-  const giveUp = abandoning(status);
-  const replacing = joining.filter(replacedBy);
-  return [
-    ...replacing.map((member) => {
-      const { name: node, hostId } = replacedBy(member) ?? {};
-      const text = `${on(member)} is to replace ${node}${hostId === member.hostId ? ' there' : ''}. Replace it again to continue.`;
-      return advice(
-        text,
-        { kind: 'replaceNode', cluster, node, host: hostOf(status, member), ...folderOf(member) },
-        ...giveUp,
-      );
-    }),
-    ...joining
-      .filter((member) => !replacing.includes(member))
-      .map((member) =>
-        advice(
-          member.standing === 'learner'
-            ? `${on(member)} learns and does not vote. Add it again to continue, or remove it.`
-            : `${on(member)} is not in the cluster. Add a new node there, or remove what is left.`,
-          { kind: 'addNode', cluster, host: hostOf(status, member), ...folderOf(member) },
-          { kind: 'removeNode', cluster, node: member.name },
-          ...giveUp,
-        ),
-      ),
-    ...members
-      .filter((member) => member.moving)
-      .map((member) => {
-        const text = `The data of ${on(member)} are half moved. Move the node again with the same folder, or apply the plan to give the move up.`;
-        return advice(
-          text,
-          { kind: 'moveNode', cluster, node: member.name, folder: member.moving?.to ?? undefined },
-          { kind: 'applyPlan', cluster },
-        );
-      }),
-    ...leaving
-      .filter(({ isAbandoned }) => isAbandoned)
-      .map((member) =>
-        advice(`${on(member)} was abandoned. Apply the plan to remove it.`, { kind: 'applyPlan', cluster }),
-      ),
-    ...leaving
-      .filter(({ former, isAbandoned }) => !former && !isAbandoned)
-      .filter((member) => !replacing.some((one) => replacedBy(one) === member))
-      .map((member) =>
-        advice(
+  };
+  const sayJoining = (member: MemberStatus): Advice => {
+    const [old, place] = [replacedBy(member), { cluster, host: hostOf(status, member), ...folderOf(member) }];
+    if (old) {
+      const text = `${on(member)} is to replace ${old.name}${old.hostId === member.hostId ? ' there' : ''}. Replace it again to continue.`;
+      return advice(text, { kind: 'replaceNode', node: old.name, ...place }, abandon(status));
+    }
+    return advice(
+      member.standing === 'learner'
+        ? `${on(member)} learns and does not vote. Add it again to continue, or remove it.`
+        : `${on(member)} is not in the cluster. Add a new node there, or remove what is left.`,
+      { kind: 'addNode', ...place },
+      { kind: 'removeNode', cluster, node: member.name },
+      abandon(status),
+    );
+  };
+  const sayLeaving = (member: MemberDesired): Advice =>
+    member.isAbandoned
+      ? advice(`${on(member)} was abandoned. Apply the plan to remove it.`, { kind: 'applyPlan', cluster })
+      : advice(
           `${on(member)} was removed, but its host was not cleaned. Remove the node again. If the host is gone for good, remove it from the fleet.`,
           { kind: 'removeNode', cluster, node: member.name },
           { kind: 'forgetHost', host: hostOf(status, member) },
-        ),
+        );
+  const joining = joiningOf(status);
+  const isHidden = lifecycle !== 'provisioned';
+  const replaced = isHidden ? [] : joining.map(replacedBy);
+  const left = leaving.filter((one) => one.isAbandoned || (!one.former && !replaced.includes(one)));
+  return [
+    ...joining.map(
+      (member): Unfinished => ({
+        kind: 'members',
+        clause,
+        advice: sayJoining(member),
+        stored: storedFor(member),
+        isHidden,
+        nodeId: member.nodeId,
+        ifAbandoned: `${member.name}, which does not vote, is to be removed with its data.`,
+        // Giving up a node that has become a voter unseen could take the quorum for good.
+        stays: isServing(status)
+          ? []
+          : ['Only a quorum knows whether the new node votes already.', ...nextStepsOf(status)],
+      }),
+    ),
+    ...members
+      .filter((member) => member.moving)
+      .map(
+        (member): Unfinished => ({
+          kind: 'members',
+          clause,
+          advice: advice(
+            `The data of ${on(member)} are half moved. Move the node again with the same folder, or apply the plan to give the move up.`,
+            { kind: 'moveNode', cluster, node: member.name, folder: member.moving?.to ?? undefined },
+            { kind: 'applyPlan', cluster },
+          ),
+          stored: storedAs(status, 'membersChange'),
+          ifAbandoned: `The data of ${member.name} are to stay where they are whole.`,
+        }),
       ),
+    ...all('members', clause, left.map(sayLeaving)),
   ];
 }
 

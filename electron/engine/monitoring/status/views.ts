@@ -124,7 +124,7 @@ export function clusterView(observed: ObservedCluster): ClusterView {
   const survival = survivalNow(status);
   const leaderSite = leaderSiteOf(status);
   const unfinished = [
-    ...(status.runningChange ? [] : unfinishedOf(status).map(({ advice }) => advice)),
+    ...(status.runningChange ? [] : unfinishedOf(status).flatMap(({ advice, isHidden }) => (isHidden ? [] : advice))),
     ...sayUnmanaged(status),
     ...sayDamagedKeys(status),
   ];

@@ -15,7 +15,7 @@ import {
   memberAddressSchema,
 } from '../../../../cluster-node/contract/node-config.ts';
 import { revocationSchema } from '../../../contract/cas.ts';
-import { consentSchema } from '../../../contract/consent.ts';
+import { engineConsentSchema } from '../../../contract/consent.ts';
 import {
   clusterIdSchema,
   folderSchema,
@@ -56,7 +56,9 @@ export const seedSchema = z.object({
   slot: z.number().int(),
   sha256: z.string(),
   bytes: z.number().int(),
+  /** The nodes raise the revision by this amount. */
   revisionBump: z.number().int().default(0),
+  /** All first members have started with it. */
   isPlanted: z.boolean(),
 });
 
@@ -183,19 +185,24 @@ export const storedClusterSchema = z.object({
 export type StoredCluster = z.infer<typeof storedClusterSchema>;
 
 /** A change that has begun and not succeeded. The defaults are for what earlier releases have stored. */
-export const unfinishedChangeSchema = z.object({
+const unfinishedChangeSchema = z.object({
+  kind: z.string().optional(),
   title: z.string().default(''),
   /** The command that continues it. */
   order: remedySchema.optional(),
-  consent: consentSchema.optional(),
+  consent: engineConsentSchema.optional(),
   /** Its steps cannot tell whether they were done, so the runner skips those in `done`. */
   skipsDone: z.boolean().default(true),
   done: z.array(z.string()).default([]),
+  /** The title of the last finished step that its preview has shown. */
+  reached: z.string().optional(),
   /** The hosts that a reboot has prepared, by id. `bootId` is from before the reboot. */
   progress: z.record(z.string(), z.object({ bootId: z.string(), isDone: z.boolean() })).optional(),
   atUnixMs: z.number(),
 });
 export type UnfinishedChange = z.infer<typeof unfinishedChangeSchema>;
+/** Earlier releases stored one change, and no list. */
+export const unfinishedChangesSchema = z.preprocess((doc) => [doc].flat(), z.array(unfinishedChangeSchema));
 
 /** What `configure` changes. */
 function configuredOf({ heartbeatMs, electionTimeoutMs, settings = {} }: StoredCluster) {

@@ -16,13 +16,13 @@ import { FailureError } from '../failures/failure.ts';
 import { corruptFile, openFleetFile } from './fleet-file.ts';
 import {
   type StoredCluster,
-  storedClusterSchema,
   type StoredHost,
-  storedHostSchema,
   type StoredMember,
+  storedClusterSchema,
+  storedHostSchema,
   storedMemberSchema,
   type UnfinishedChange,
-  unfinishedChangeSchema,
+  unfinishedChangesSchema,
 } from './records.ts';
 
 /** Earlier releases stored actions and reboots as kinds of their own. */
@@ -160,7 +160,7 @@ export class FleetStore {
     this.#write("DELETE FROM documents WHERE kind IN ('completeUpTo', 'watchedPorts', 'brokenPaths') AND key = ?", [
       clusterId,
     ]);
-    this.putUnfinishedChange(clusterId, null);
+    this.putUnfinishedChanges(clusterId, []);
     this.#write('DELETE FROM clusters WHERE cluster_id = ?', [clusterId]);
   }
 
@@ -213,14 +213,14 @@ export class FleetStore {
     this.#write('DELETE FROM members WHERE node_id = ?', [nodeId]);
   }
 
-  getUnfinishedChange(key: string): UnfinishedChange | null {
-    return this.#recall(unfinishedChangeSchema, `SELECT doc ${UNFINISHED} ORDER BY rowid DESC`, key)[0] ?? null;
+  /** Newest first. `key`: see `Resume`. */
+  listUnfinishedChanges(key: string): UnfinishedChange[] {
+    return this.#recall(unfinishedChangesSchema, `SELECT doc ${UNFINISHED} ORDER BY rowid DESC`, key)[0] ?? [];
   }
 
-  /** null: the change is finished or abandoned. */
-  putUnfinishedChange(key: string, change: UnfinishedChange | null): void {
-    if (change === null) this.#run(`DELETE ${UNFINISHED}`, [key]);
-    else this.putDocument('unfinishedChange', key, change);
+  putUnfinishedChanges(key: string, changes: readonly UnfinishedChange[]): void {
+    if (changes.length === 0) this.#run(`DELETE ${UNFINISHED}`, [key]);
+    else this.putDocument('unfinishedChange', key, changes);
     this.#changed();
   }
 

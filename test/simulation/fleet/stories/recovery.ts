@@ -168,8 +168,16 @@ story('a creation that has installed nothing is not recovered', async (ann) => {
   const hostIds = [1, 2, 3].map((host) => ann.hostId(host));
   await ann.killedAt('Connect', ann.calls.clusters.create({ name: 'main', hostIds, peerPort: null, clientPort: null }));
   ann.clusterId = (await ann.calls.fleet.get()).clusters[0]?.clusterId ?? '';
-  expect(await ann.failure(ann.recover({ acceptLoss: true }))).toMatchObject({
-    remedies: [{ kind: 'applyPlan' }],
-  });
+  const { clusterId, calls } = ann;
+  const { nodes, refusals } = await calls.recoveries.preview({ clusterId });
+  expect(refusals).toEqual([expect.stringContaining('nothing to recover')]);
+  const order = {
+    clusterId,
+    survivors: nodes.map(({ nodeId }) => nodeId),
+    acceptLoss: true,
+    confirmName: 'main',
+    why: null,
+  };
+  expect((await ann.failure(calls.recoveries.run(order)))?.remedies).toMatchObject([{ kind: 'applyPlan' }]);
   await ann.done(ann.apply());
 });

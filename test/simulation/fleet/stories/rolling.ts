@@ -16,7 +16,7 @@ describe('changing a cluster that serves', () => {
     ]);
   });
 
-  story('stops between two nodes when asked, and restarts all the next time', (ann, stage) =>
+  story('stops between two nodes when asked, and restarts the others the next time', (ann, stage) =>
     stage.underLoad(async () => {
       const { operations } = ann.calls;
       const { operationId } = await ann.restart();
@@ -26,6 +26,9 @@ describe('changing a cluster that serves', () => {
       expect(performance.now() - askedAtMs).toBeLessThan(10_000);
       expect(stopped).toMatchObject({ state: 'unknown', failure: { kind: 'aborted' } });
       expect(turnsOf(stopped).length).toBeLessThan(3);
+      // A node that was still catching up has been restarted, too.
+      const restarted = stopped.steps.filter((row) => row.step === 'Restart node' && row.endedAtUnixMs !== null);
+      expect(turnsOf(await ann.done(ann.restart()))).toHaveLength(3 - restarted.length);
       expect(turnsOf(await ann.done(ann.restart()))).toHaveLength(3);
     }),
   );

@@ -27,12 +27,75 @@ describe('what is unfinished', () => {
     expect((await ann.whole()).quorum.voters).toBe(3);
   });
 
+  story('does not preview the installation of a learner that has not started', async (ann) => {
+    const change = await replacement(ann, 2, 4);
+    await ann.killedAt('Take in as a learner', ann.changeMembers(change, 'node-2'));
+    await ann.view(({ nodes }) => nodes.some(({ name, service }) => name === 'node-4' && service?.state === 'stopped'));
+    const { runs } = await ann.calls.clusters.previewMembers(change);
+    expect(runs).toContainEqual(saying('start the new node'));
+    expect(runs).not.toContainEqual(saying('put runtime'));
+    await ann.done(ann.changeMembers(change, 'node-2'));
+    await ann.whole();
+  });
+
+  story('includes a rolling restart that was killed, which goes on with the other nodes', async (ann, stage) => {
+    const pids = () => stage.nodes.running().map(({ pid }) => pid);
+    const before = pids();
+    await ann.killedAt('Catch up', ann.restart());
+    const restarted = pids().filter((pid) => !before.includes(pid));
+    expect(restarted).toHaveLength(1);
+    expect((await ann.view()).change?.remedies).toMatchObject([{ kind: 'restartCluster' }, { kind: 'abandonChange' }]);
+    const { runs } = await ann.calls.plans.steps({ kind: 'restart', clusterId: ann.clusterId });
+    expect(runs.at(-1)).toMatch(/^restart node-\d and node-\d one after/);
+    await ann.done(ann.restart());
+    expect(pids().filter((pid) => [...before, ...restarted].includes(pid))).toEqual(restarted);
+    await ann.whole();
+  });
+
+  story('forgets a rolling restart that is abandoned, or was refused', async (ann) => {
+    await ann.killedAt('Catch up', ann.restart());
+    expect((await ann.done(ann.abandon())).outcome).toContain('is given up');
+    await ann.whole();
+    await ann.done(ann.act('nodeStop', 3));
+    const preview = await ann.calls.plans.steps({ kind: 'restart', clusterId: ann.clusterId });
+    expect(preview.refusals).toEqual([saying('node-3 does not run')]);
+    expect((await ann.failure(ann.restart()))?.kind).toBe('pendingChanges');
+    expect((await ann.view()).unfinished).toEqual([]);
+  });
+
+  story('says how far an apply came, and not to continue it once it is abandoned', async (ann) => {
+    await configure(ann, { maxTxnOps: 300 });
+    await ann.killedAt('Catch up', ann.apply());
+    expect((await ann.view()).unfinished).toEqual([saying('last finished step was “Install the files”')]);
+    await ann.done(ann.abandon());
+    const { unfinished, remedies } = await ann.view();
+    expect(unfinished).toEqual(['The last change was abandoned. Apply the plan, which makes all hosts alike again.']);
+    expect(remedies).toMatchObject([{ kind: 'applyPlan' }]);
+    await ann.done(ann.apply());
+    await ann.whole();
+  });
+
+  story('is among the refusals of the previews of other changes', async (ann, stage) => {
+    const { clusterId, calls } = ann;
+    const source = { kind: 'backup', path: join(stage.folder, 'backup') } as const;
+    await ann.done(calls.backups.take({ clusterId, path: source.path, force: true, why: null }));
+    await ann.killedAt('Stop node', ann.restore(source));
+    const refused = { refusals: [saying('did not finish')] };
+    expect(await calls.plans.steps({ kind: 'restart', clusterId })).toMatchObject(refused);
+    expect(await calls.restores.preview({ clusterId, source, revisionBump: 2_000_000_000 })).toMatchObject({
+      ...refused,
+      failure: { kind: 'unfinishedChange' },
+    });
+    await expect(ann.apply()).rejects.toMatchObject({ data: { kind: 'unfinishedChange' } });
+  });
+
   story('has not failed after a stop, and is mended as advised after a host was emptied', async (ann, stage) => {
     await configure(ann, { maxTxnOps: 300 });
     const begun = ann.apply();
     await ann.reaches('Catch up', begun);
     expect(await ann.calls.operations.stop(await begun)).toMatchObject({ state: 'unknown' });
     expect((await ann.calls.clusters.shared({ clusterId: ann.clusterId })).record?.result).toBe('inProgress');
+    expect((await ann.calls.audit.list({ limit: 1 }))[0]?.result).toBe('unknown');
     stage.empty(3);
     await ann.reopen();
     await ann.view(({ change, quorum }) => change?.remedies?.[0]?.kind === 'replaceNode' && quorum.working === 2);

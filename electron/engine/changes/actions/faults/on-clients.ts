@@ -16,10 +16,9 @@ import type { OperationRun } from '../../../state/operations/operations.ts';
 import type { ActionKind, ActionOf, ActionPort, FaultKind } from '../action-kind.ts';
 import type { Draft } from '../draft.ts';
 import { whyIdle } from '../holders.ts';
-import { injectFault, undoOf } from '../inject.ts';
+import { undoOf } from '../inject.ts';
 import { noSuchNode, refused, runsOn, unaskable } from '../on-node.ts';
-import { PROVE } from '../prove-cut.ts';
-import { proveBite } from './prove-bite.ts';
+import { chosenInForm, injectAndProve } from './prove-bite.ts';
 import { described, hasRoot, layerNotes, needsRoot, proofs, sourcesOf, sshPortOf, summaryOf } from './traffic.ts';
 
 type Kind = Extract<Fault, { clients: unknown }>['kind'];
@@ -35,7 +34,7 @@ function title(status: ClusterStatus, order: Order): string {
 }
 
 export const faultOnClients: ActionKind<Order> & FaultKind<Kind> = {
-  recordedAs: 'faultInject',
+  ...chosenInForm,
   title,
   words: (status, order) => ({
     title: `${title(status, order)} for ${formatDuration(order.ttlMs)}`,
@@ -43,9 +42,6 @@ export const faultOnClients: ActionKind<Order> & FaultKind<Kind> = {
     targetId: order.nodeIds.join(' '),
     tone: 'fault',
   }),
-  // Nodes and clients are chosen in a form.
-  offers: () => [],
-  alias: '',
   consequence,
   nature: (fault, { nodeId, alsoOn = [], members }) =>
     natureOf(
@@ -131,7 +127,6 @@ function consequence(status: ClusterStatus, order: Order): Draft {
       runsOn(status, member, `${deadline}, then on port ${member.clientPort}: ${summaryOf(order, actsIn)}`),
     ),
     after: now,
-    interruptionMs: 0,
     quorumBackMs: availabilityAt(now, status.quorumSize).candidates.length > 0 ? order.ttlMs : null,
     undo: undoOf(order.ttlMs),
     shutsOut: shutsOutClients(order) ? targets.map(({ memberSlot }) => memberSlot) : [],
@@ -166,7 +161,7 @@ async function inject({ nodes, faults }: ActionPort, run: OperationRun, order: O
     const aim = { sshPort: sshPortOf(status, holder), senders: [] };
     return [holder.nodeId, { fault: { ...fault, networks }, aim }] as const;
   };
-  return injectFault(faults, run, {
+  return injectAndProve(faults, run, {
     clusterId,
     fault,
     nature,
@@ -174,10 +169,6 @@ async function inject({ nodes, faults }: ActionPort, run: OperationRun, order: O
     holders,
     own: new Map(await Promise.all(holders.map(ownOf))),
     step: `Set the deadline and apply the fault to the clients ${layerWords[actsIn]}`,
-    proofs: [PROVE],
-    proven: async (faultId) => {
-      const { sentence } = await proveBite(faults, run, { faultId, holders, proof: proofs[actsIn] });
-      return `Injected for ${formatDuration(ttlMs)}: ${nature.title}. ${sentence}`;
-    },
+    proof: proofs[actsIn],
   });
 }

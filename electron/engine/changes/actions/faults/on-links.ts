@@ -13,10 +13,9 @@ import { counted } from '../../../state/failures/pure/wording.ts';
 import type { ActionKind, ActionOf, FaultKind } from '../action-kind.ts';
 import type { Draft } from '../draft.ts';
 import { holdersOf, whyIdle } from '../holders.ts';
-import { injectFault, undoOf } from '../inject.ts';
+import { undoOf } from '../inject.ts';
 import { electionMs, refused, runsOn } from '../on-node.ts';
-import { PROVE } from '../prove-cut.ts';
-import { proveBite } from './prove-bite.ts';
+import { chosenInForm, injectAndProve } from './prove-bite.ts';
 
 type Kind = Exclude<Extract<Fault, { links: unknown }>['kind'], 'partition' | KindIn<'kernel'>>;
 type Order = ActionOf<Kind>;
@@ -34,12 +33,9 @@ function impairmentOf(fault: FaultOf<Kind>): Impairment {
 }
 
 export const faultOnLinks: ActionKind<Order> & FaultKind<Kind> = {
-  recordedAs: 'faultInject',
+  ...chosenInForm,
   title: (_, order) => title(order),
   words: (_, order) => ({ title: `${title(order)} for ${formatDuration(order.ttlMs)}`, tone: 'fault' }),
-  // Links and settings are chosen in a form.
-  offers: () => [],
-  alias: '',
   consequence,
   nature: (fault, { members }) => natureOf(fault, members),
   run: ({ nodes, faults }, run, order) => {
@@ -47,18 +43,14 @@ export const faultOnLinks: ActionKind<Order> & FaultKind<Kind> = {
     const status = nodes.status(clusterId);
     const { holders } = sendersOf(status, order);
     const nature = natureOf(order, status.members);
-    return injectFault(faults, run, {
+    return injectAndProve(faults, run, {
       clusterId,
       fault: faultSchema.parse(order),
       nature,
       ttlMs,
       holders,
       step: 'Set the deadline and impair the links',
-      proofs: [PROVE],
-      proven: async (faultId) => {
-        const { sentence } = await proveBite(faults, run, { faultId, holders, proof: described(order).proof });
-        return `Injected for ${formatDuration(ttlMs)}: ${nature.title}. ${sentence}`;
-      },
+      proof: described(order).proof,
     });
   },
 };

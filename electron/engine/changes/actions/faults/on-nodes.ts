@@ -23,7 +23,7 @@ import { injectFault, undoOf } from '../inject.ts';
 import { beginning, markEnd } from '../node-service.ts';
 import { backMs, electionMs, goneFrom, noSuchNode, refused, runsOn, unaskable } from '../on-node.ts';
 import { PROVE } from '../prove-cut.ts';
-import { proveBite } from './prove-bite.ts';
+import { chosenInForm, proveBite } from './prove-bite.ts';
 
 type Kind = Exclude<Fault, { links: unknown } | { clients: unknown } | { kind: 'pause' }>['kind'];
 type Order = ActionOf<Kind>;
@@ -37,16 +37,13 @@ function title(status: ClusterStatus, order: Order): string {
 }
 
 export const faultOnNodes: ActionKind<Order> & FaultKind<Kind> = {
-  recordedAs: 'faultInject',
+  ...chosenInForm,
   title,
   words: (status, order) => ({
     title: `${title(status, order)} for ${formatDuration(order.ttlMs)}`,
     targetId: 'nodeIds' in order ? order.nodeIds.join(' ') : order.clusterId,
     tone: 'fault',
   }),
-  // Nodes and settings are chosen in a form.
-  offers: () => [],
-  alias: '',
   consequence,
   touches: (order, { members }) => ({
     needs: ('nodeIds' in order ? order.nodeIds : members.map(({ nodeId }) => nodeId)).map(nodePart),
@@ -143,11 +140,11 @@ function inject({ nodes, faults }: ActionPort, run: OperationRun, order: Order) 
     proofs: [PROVE],
     proven: async (faultId) => {
       for (const began of ending) markEnd(nodes, began);
-      const { sentence, bitten } = await proveBite(faults, run, { faultId, holders, proof });
+      const { outcome, bitten } = await proveBite(faults, run, { faultId, holders, proof, ttlMs, nature });
       // The last sample still shows these nodes running, and the next action would be judged by it.
       for (const { service } of nature.disables === 'process' ? bitten : [])
         if (service) nodes.observations.takeAnswer({ ...service, state: 'restarting', pid: null }, nodes.clock());
-      return `Injected for ${formatDuration(ttlMs)}: ${nature.title}. ${sentence}`;
+      return outcome;
     },
   });
 }

@@ -15,11 +15,10 @@ import type { OperationRun } from '../../../state/operations/operations.ts';
 import type { ActionKind, ActionOf, ActionPort, FaultKind } from '../action-kind.ts';
 import type { Draft } from '../draft.ts';
 import type { FaultPort } from '../fault-port.ts';
-import { injectFault, undoOf } from '../inject.ts';
+import { undoOf } from '../inject.ts';
 import { electionMs, refused, runsOn } from '../on-node.ts';
-import { PROVE } from '../prove-cut.ts';
 import { flawOfLinks } from './on-links.ts';
-import { proveBite } from './prove-bite.ts';
+import { chosenInForm, injectAndProve } from './prove-bite.ts';
 import { described, hasRoot, layerNotes, needsRoot, proofs, sourcesOf, sshPortOf, summaryOf } from './traffic.ts';
 
 type Kind = Extract<KernelFault, { links: unknown }>['kind'];
@@ -30,12 +29,9 @@ function title(order: Order): string {
 }
 
 export const faultOnPackets: ActionKind<Order> & FaultKind<Kind> = {
-  recordedAs: 'faultInject',
+  ...chosenInForm,
   title: (_, order) => title(order),
   words: (_, order) => ({ title: `${title(order)} for ${formatDuration(order.ttlMs)}`, tone: 'fault' }),
-  // Links and settings are chosen in a form.
-  offers: () => [],
-  alias: '',
   consequence,
   nature: (fault, { members }) => natureOf(fault, members),
   run: inject,
@@ -147,7 +143,7 @@ async function inject({ nodes, faults }: ActionPort, run: OperationRun, order: O
   const nature = natureOf(held, status.members);
   const ownOf = async (holder: MemberStatus) =>
     [holder.nodeId, { aim: await aimAt(faults, holder, { status, links: held.links }) }] as const;
-  return injectFault(faults, run, {
+  return injectAndProve(faults, run, {
     clusterId,
     fault: faultSchema.parse(held),
     nature,
@@ -155,10 +151,6 @@ async function inject({ nodes, faults }: ActionPort, run: OperationRun, order: O
     holders,
     own: new Map(await Promise.all(holders.map(ownOf))),
     step: 'Load the rules with their deadline',
-    proofs: [PROVE],
-    proven: async (faultId) => {
-      const { sentence } = await proveBite(faults, run, { faultId, holders, proof: proofs.kernel });
-      return `Injected for ${formatDuration(ttlMs)}: ${nature.title}. ${sentence}`;
-    },
+    proof: proofs.kernel,
   });
 }

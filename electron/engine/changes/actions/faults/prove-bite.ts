@@ -1,21 +1,42 @@
 /** Verifies that the nodes have the fault, and checks whether it has affected them yet. */
+
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Proof } from '../../../../../cluster-node/contract/fault-description.ts';
-import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import { formatDuration, listed } from '../../../../../cluster-node/contract/wording.ts';
 import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
 import type { OperationRun } from '../../../state/operations/operations.ts';
 import type { FaultPort } from '../fault-port.ts';
 import { unlessNotRunning } from '../healing.ts';
+import { type Injection, injectFault } from '../inject.ts';
 import { PROVE } from '../prove-cut.ts';
 
 const LOOK_EVERY_MS = 50;
 
-/** Returns a sentence for the outcome, and the nodes on which the fault had an effect. */
+/** The parts of an `ActionKind` for a fault whose targets and settings are chosen in a form. */
+export const chosenInForm = { recordedAs: 'faultInject', offers: () => [], alias: '' } as const;
+
+/** Injects the fault, and says whether its effect was seen. */
+export function injectAndProve(
+  port: FaultPort,
+  run: OperationRun,
+  injection: Omit<Injection, 'proofs' | 'proven'> & { proof: Proof },
+) {
+  const proven = async (faultId: string) => (await proveBite(port, run, { ...injection, faultId })).outcome;
+  return injectFault(port, run, { ...injection, proofs: [PROVE], proven });
+}
+
+/** Returns the outcome, and the nodes on which the fault had an effect. */
 export async function proveBite(
   port: FaultPort,
   run: OperationRun,
-  { faultId, holders, proof }: { faultId: string; holders: readonly MemberStatus[]; proof: Proof },
-): Promise<{ sentence: string; bitten: MemberStatus[] }> {
+  {
+    faultId,
+    holders,
+    proof,
+    ttlMs,
+    nature,
+  }: Pick<Injection, 'holders' | 'ttlMs' | 'nature'> & { faultId: string; proof: Proof },
+): Promise<{ outcome: string; bitten: MemberStatus[] }> {
   const endsAt = port.clock() + proof.withinMs;
   const bites = async ({ hostId, nodeId }: MemberStatus) => {
     for (;;) {
@@ -34,5 +55,5 @@ export async function proveBite(
       ? { state: 'succeeded', bitten, detail: `It works: ${proof.seen}` }
       : { state: 'unknown', bitten, detail: `No effect was seen on ${others}: ${proof.unseen}` };
   });
-  return { sentence: `${detail}.`, bitten };
+  return { outcome: `Injected for ${formatDuration(ttlMs)}: ${nature.title}. ${detail}.`, bitten };
 }

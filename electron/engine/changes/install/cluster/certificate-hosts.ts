@@ -7,10 +7,9 @@ import { howHostSeesNew } from '../../../state/certificates/validity.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { asNextStep, seeLog } from '../../../state/failures/pure/advice.ts';
 import type { OperationRun, StepResult } from '../../../state/operations/operations.ts';
-import { askService, sayService } from '../../actions/node-service.ts';
 import { memberOf } from '../../runner/follow.ts';
 import { stoppedOnPurpose } from '../../runner/stopped-nodes.ts';
-import { stepName } from '../host/host-apply.ts';
+import { HostApply, stepName } from '../host/host-apply.ts';
 import { sha256 } from '../host/look.ts';
 import { certificateResources } from '../plan/desired.ts';
 import { allHosts } from './all-hosts.ts';
@@ -164,22 +163,12 @@ async function restartAll(work: ClusterWork, nodes: readonly NodeOnHost[], { sta
   const step: OperationRun['step'] = (named, action) => run.step({ ...named, step: `${stage}: ${named.step}` }, action);
   const restart = async (one: NodeOnHost) =>
     void (await step({ ...stepName(one.host, 'Restart node'), verb: 'restart' }, () => ask(work, one, 'restart')));
-  if (isExpired || isServing(parts.nodes.status(clusterId)) === false) return allHosts(nodes, restart);
+  if (isExpired || isServing(parts.nodes.status(clusterId)) === false) return void (await allHosts(nodes, restart));
   const restarts = nodes.map((one) => ({ ...one, restart: () => restart(one), goBack: () => Promise.resolve(null) }));
   await restartOneByOne(parts.nodes, { clusterId, nodes: restarts, consent }, { ...run, step });
 }
 
-async function ask(work: ClusterWork, { member, host }: NodeOnHost, call: 'start' | 'restart'): Promise<StepResult> {
-  const { parts, cluster, log, run } = work;
-  const at = { clusterId: cluster.clusterId, nodeId: member.nodeId, hostId: host.hostId };
-  const service = await log.record(host.name, `agent: ${call} ${member.nodeId}`, () =>
-    askService(parts.nodes, { ...at, call, wanted: 'running' }, run.signal),
-  );
-  if (service?.state === 'running') return { state: 'succeeded', detail: `${member.name} is ${sayService(service)}` };
-  throw new FailureError({
-    kind: 'nodeNotRunning',
-    host: host.name,
-    message: `${member.name} does not run: ${service?.reason ?? service?.state ?? 'its host is not reporting'}.`,
-    ...asNextStep(seeLog({ cluster: cluster.name, node: member.name })),
-  });
+function ask({ parts, cluster, claim, run, log }: ClusterWork, one: NodeOnHost, call: 'start' | 'restart') {
+  const desired = { ...one, intent: 'present', cluster, members: [], moved: [], keys: null, seed: null } as const;
+  return new HostApply(parts, desired, { run, log, fence: claim.fence }).ask(call);
 }

@@ -2,6 +2,7 @@
  * The plan of a change of a cluster's duties: its backups and alerts. It restarts nothing. A host that does not answer
  * gets the file with the next apply.
  */
+
 import { type Duties, type DutiesFile, dutiesText, type Secrets } from '../../../../../cluster-node/contract/duties.ts';
 import { listed } from '../../../../../cluster-node/contract/wording.ts';
 import { dutiesOf, keepSecrets } from '../../../state/certificates/duty-secrets.ts';
@@ -9,13 +10,14 @@ import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import type { StepResult } from '../../../state/operations/operations.ts';
 import { newestDuties } from '../../adoption/adopted-keys.ts';
 import { findOnHost } from '../../adoption/found-on-host.ts';
+import { refusalBy } from '../../runner/admission.ts';
 import type { Plan } from '../../runner/change.ts';
+import { explained } from '../../runner/outcomes.ts';
 import type { ClusterContext } from '../host/context.ts';
 import { sha256 } from '../host/look.ts';
 import { dutiesResources } from '../plan/desired.ts';
 import {
   deliverFiles,
-  explained,
   type Loading,
   type NodeFacts,
   type NodeOnHost,
@@ -33,6 +35,7 @@ export interface WantedDuties {
 export const NO_DUTIES: WantedDuties = { duties: {}, secrets: {} };
 
 export interface DutiesFacts extends NodeFacts {
+  readonly missingKey?: FailureError | null;
   readonly present: WantedDuties;
 }
 
@@ -49,12 +52,12 @@ export function storedDuties({ store, keysOf }: Pick<ProvisioningParts, 'store' 
   return dutiesOf(keysOf(clusterId).dir, store.cluster(clusterId));
 }
 
-/** Throws FailureError `notFound`, `noAuthorityKey`. */
+/** Throws FailureError `notFound`. */
 export async function observeDuties(parts: ClusterContext, clusterId: string): Promise<DutiesFacts> {
   const facts = observeNodes(parts, clusterId);
   // Only a signed record tells other consoles that they are behind.
-  await parts.keysOf(clusterId).refuseWithoutKey(facts.cluster.name);
-  return { ...facts, present: (await storedDuties(parts, clusterId)) ?? NO_DUTIES };
+  const missingKey = await refusalBy(parts.keysOf(clusterId).refuseWithoutKey(facts.cluster.name));
+  return { ...facts, missingKey, present: (await storedDuties(parts, clusterId)) ?? NO_DUTIES };
 }
 
 /** Throws what `edit` throws. */
@@ -79,6 +82,7 @@ export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesE
     kind: 'dutiesChange',
     title,
     cluster,
+    refusals: facts.missingKey ? [facts.missingKey] : [],
     touches: { changes: [] },
     lock: 'some',
     steps: [

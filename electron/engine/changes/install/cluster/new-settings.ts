@@ -11,10 +11,9 @@ import type { NodeSample } from '../../../../../cluster-node/contract/sample.ts'
 import { formatBytes, formatDuration } from '../../../../../cluster-node/contract/wording.ts';
 import { type SettingName, settingNames, settingTexts } from '../../../../contract/settings.ts';
 import { type ClusterStatus, isServing } from '../../../monitoring/status/cluster-status.ts';
-import { limitMs } from '../../../state/failures/limits.ts';
 import { type Advice, advice, asLoss } from '../../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
-import { follow } from '../../runner/follow.ts';
+import { awaitReports } from '../../runner/follow.ts';
 import type { ClusterContext } from '../host/context.ts';
 
 type Configured = Pick<StoredCluster, 'electionTimeoutMs' | 'settings' | 'lastApplied'> & {
@@ -105,14 +104,9 @@ export function settingRefusals(
   ].filter((refusal) => refusal !== false);
 }
 
-export async function observeSettings(
-  { nodes }: ClusterContext,
-  cluster: StoredCluster,
-  signal = new AbortController().signal,
-) {
+export async function observeSettings({ nodes }: ClusterContext, cluster: StoredCluster, signal?: AbortSignal) {
   const { clusterId, settings, lastApplied } = cluster;
   if (lastApplied === undefined && settings?.quotaBytes === undefined) return [];
   // An engine that has just started has heard no node yet.
-  await follow(nodes, { clusterId, timeoutMs: limitMs.reports, signal }, isServing);
-  return settingRefusals(nodes.status(clusterId), cluster);
+  return settingRefusals(await awaitReports(nodes, { clusterId, signal }, (now) => isServing(now) !== null), cluster);
 }

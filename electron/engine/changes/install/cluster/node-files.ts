@@ -120,18 +120,6 @@ export function deliverFiles({ title, says, to, rows, filesOf, versionIn, judge 
   };
 }
 
-/** The step, with each of its errors replaced by what `explain` makes of it. */
-export function explained(step: ClusterStep, explain: (error: unknown, work: ClusterWork) => unknown): ClusterStep {
-  const run = async (work: ClusterWork) => {
-    try {
-      await step.run(work);
-    } catch (error) {
-      throw explain(error, work);
-    }
-  };
-  return { ...step, run };
-}
-
 /** Fails if the node is not installed. Throws SshError, FailureError. */
 async function writeOnHost(
   { parts, cluster, claim, log, run: { signal } }: ClusterWork,

@@ -5,30 +5,31 @@ import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { limitMs } from '../../../state/failures/limits.ts';
 import { dataFoldersOf, type StoredMember } from '../../../state/store/records.ts';
+import type { Step } from '../../runner/change.ts';
 import { memberOf } from '../../runner/follow.ts';
 import { stoppedOnPurpose } from '../../runner/stopped-nodes.ts';
 import { followWork } from '../../runner/work-watch.ts';
 import { takeCapture } from '../host/capture.ts';
 import type { ClusterContext } from '../host/context.ts';
-import type { HostApply } from '../host/host-apply.ts';
 import type { DesiredHost } from '../host/desired-host.ts';
+import type { HostApply } from '../host/host-apply.ts';
 import { awaitStarts, verifyServing, waitForQuorum } from '../host/serving.ts';
 import { type PlanRecord, plannedOnHost, whatChanged } from '../plan/plan-record.ts';
 import { allHosts } from './all-hosts.ts';
 import { loadedDigestOf } from './certificate-hosts.ts';
 import { hostsLeft } from './hosts-away.ts';
-import { restartOneByOne, type NodeRestart } from './rolling.ts';
-import { type Rollout, type RolloutStep, WHOLE } from './rollout.ts';
+import { type NodeRestart, restartOneByOne } from './rolling.ts';
+import { type ClusterWork, type Rollout, type RolloutStep, WHOLE } from './rollout.ts';
 import { recordUnmanaged } from './unmanaged-members.ts';
 
 export const QUORUM = { ...WHOLE, step: 'Quorum' };
 export const WRITE_AND_READ = { ...WHOLE, step: 'Write and read' };
 
 /** Comes first, because changes by another console would look like pending changes. */
-export const readRecord: RolloutStep = {
+export const readRecord: Step<ClusterWork & { isRecorded?: boolean }> = {
   title: "Read the cluster's record",
   risk: 'none',
-  run: async (rollout) => (rollout.isRecorded = await rollout.claim.look()),
+  run: async (work) => (work.isRecorded = await work.claim.look()),
 };
 
 export const refuseStalePlan = (agreed: PlanRecord): RolloutStep => ({
@@ -53,7 +54,7 @@ export const leaveStopped: RolloutStep = {
     if (rollout.cluster.beginnings?.at(-1)?.hasServed === false) return;
     const purpose = stoppedOnPurpose(rollout.parts.store, rollout.cluster.clusterId);
     rollout.stopped = rollout.hosts.filter((one) => one.mustStart && purpose.has(one.desired.member.nodeId));
-    await allHosts(rollout.stopped, (one) => one.leaveStopped());
+    await allHosts(rollout.stopped, (one) => one.planWith({ staysStopped: true }));
   },
 };
 
@@ -81,7 +82,7 @@ export const issueCertificates: RolloutStep = {
   risk: 'none',
   run({ parts, cluster, hosts }) {
     const keys = parts.keysOf(cluster.clusterId);
-    return allHosts(hosts, async (one) => one.useKeys(await keys.ofNode(one.desired.member)));
+    return allHosts(hosts, async (one) => one.planWith({ keys: await keys.ofNode(one.desired.member) }));
   },
 };
 
@@ -104,14 +105,17 @@ export const startNodes: RolloutStep = {
     }),
 };
 
-export const restartNodes: RolloutStep = {
+/** `done`: ids of the nodes that an interrupted run has restarted. */
+export const restartNodes = (done: readonly string[]): RolloutStep => ({
   title: 'Restart the nodes one by one',
   risk: 'stopsVoter',
-  run({ parts, cluster: { clusterId }, hosts, away, consent, run }) {
-    const nodes = hosts.map((one) => restartOf(one, () => one.restart()));
+  run({ parts, cluster: { clusterId }, hosts, away, consent, run, noteDone }) {
+    const nodes = hosts
+      .filter(({ desired }) => !done.includes(desired.member.nodeId))
+      .map((one) => restartOf(one, () => one.restart().then(() => noteDone?.(one.desired.member.nodeId))));
     return restartOneByOne(parts.nodes, { clusterId, nodes, consent, away: slotsOf(away) }, run);
   },
-};
+});
 
 /** Comes before the hosts are checked again, which forgets the steps. Nodes that stay behind do not fail a repair. */
 export const awaitCertificates: RolloutStep = {

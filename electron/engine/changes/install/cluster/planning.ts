@@ -2,13 +2,14 @@
  * Plans the changes on the hosts for a new or existing cluster. Examines the hosts in parallel and changes nothing.
  * Plans are stored by hash, so that an operator can approve exactly one, and later differences can be named.
  */
+import type * as z from 'zod';
 import { dutiesText } from '../../../../../cluster-node/contract/duties.ts';
 import type { NodeAddresses } from '../../../../../cluster-node/contract/node-addresses.ts';
 import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_HEARTBEAT_MS } from '../../../../../cluster-node/contract/node-config.ts';
-import type { ClusterPlan } from '../../../../contract/clusters.ts';
+import { type ClusterPlan, type clusterRequestSchema } from '../../../../contract/clusters.ts';
 import { nodeAddressesOf } from '../../../../contract/host-network.ts';
 import type { HostAddress } from '../../../../contract/model.ts';
-import { changedSettings, newClusterSettings, type SettingsChange } from '../../../../contract/settings.ts';
+import { changedSettings, newClusterSettings } from '../../../../contract/settings.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { emptySite } from '../../../monitoring/status/leader-site.ts';
 import { plannedSurvival, risksIn } from '../../../monitoring/status/survival.ts';
@@ -16,15 +17,15 @@ import { unfinishedGeneration } from '../../../monitoring/status/unfinished-orde
 import { certificateWarnings } from '../../../state/certificates/certificate-dates.ts';
 import { dutiesOf } from '../../../state/certificates/duty-secrets.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
-import { limitMs } from '../../../state/failures/limits.ts';
 import { type Advice, joined, objections, remediesOf, textOf } from '../../../state/failures/pure/advice.ts';
 import { newId } from '../../../state/store/ids.ts';
 import { addressOf, asFounder, hasMoved, type StoredCluster, type StoredMember } from '../../../state/store/records.ts';
-import { follow } from '../../runner/follow.ts';
+import { awaitReports } from '../../runner/follow.ts';
 import type { ClusterContext } from '../host/context.ts';
 import type { DesiredHost } from '../host/desired-host.ts';
-import { type LookedHost, sha256 } from '../host/look.ts';
-import { plannedHost, type WantedPorts } from '../host/planned-host.ts';
+import { sha256 } from '../host/look.ts';
+import { plannedHost } from '../host/planned-host.ts';
+import { canonicalJson } from '../plan/canonical-json.ts';
 import { type JudgedPlan, planCluster } from '../plan/cluster-plan.ts';
 import { emptiedRefusal } from '../plan/emptied-hosts.ts';
 import { firewallHints } from '../plan/firewall.ts';
@@ -32,7 +33,6 @@ import { objectionsTo } from '../plan/fitness.ts';
 import { targetOfStep } from '../plan/host-plan.ts';
 import {
   type ClusterDraft,
-  canonicalPlan,
   type PlannedOnHost,
   type PlanRecord,
   plannedOnHost,
@@ -43,21 +43,8 @@ import { leftForLater, lookOrRefuse, wayWithoutHost } from './examine-hosts.ts';
 import { observeSettings, settingLosses } from './new-settings.ts';
 import { plannedCas, unsignable } from './planned-cas.ts';
 
-export interface ClusterRequest {
-  readonly name: string;
-  readonly hostIds: readonly string[];
-  /** null: choose the ports here. */
-  readonly peerPort: number | null;
-  readonly clientPort: number | null;
-  readonly place: 'home' | 'system';
-  /** Keyed by host id. */
-  readonly dataFolders: Readonly<Record<string, string>>;
-  readonly ports?: Readonly<Record<string, WantedPorts>> | undefined;
-  readonly timeouts?: ClusterDraft['timeouts'];
-  readonly settings?: SettingsChange | undefined;
-  readonly ca?: string | undefined;
-  readonly clientCas?: readonly string[] | undefined;
-}
+/** With its defaults. */
+export type ClusterRequest = z.output<typeof clusterRequestSchema>;
 
 const PLANS = 'plan';
 const PLANS_SEARCHED = 50;
@@ -171,9 +158,8 @@ export async function desiredHostsOf(
 /** Ids of the nodes that the cluster has not taken in. They would fail their clients, so an apply does not start them. */
 async function nodesOutside(nodes: ClusterContext['nodes'], { clusterId }: StoredCluster): Promise<string[]> {
   // An engine that has just started has heard no node yet.
-  const wait = { clusterId, timeoutMs: limitMs.reports, signal: new AbortController().signal };
-  const status = await follow(nodes, wait, (now) => (isServing(now) === null ? null : now));
-  const members = status !== null && isServing(status) ? status.members : [];
+  const status = await awaitReports(nodes, { clusterId }, (now) => isServing(now) !== null);
+  const members = isServing(status) ? status.members : [];
   return members.filter(({ standing }) => standing === 'outside').map(({ nodeId }) => nodeId);
 }
 
@@ -289,34 +275,28 @@ async function planOnHosts(
   judged: JudgedPlan,
   { draft, desiredHosts }: { draft: ClusterDraft | null; desiredHosts: readonly DesiredHost[] },
 ): Promise<ClusterPlan> {
-  const looked: { desired: DesiredHost; found: LookedHost | null; refusal: Advice | null }[] = [];
-  await allHosts(desiredHosts, async (desired) => {
-    looked.push(await lookOrRefuse(parts, desired, draft === null));
-  });
-  const foundOf = (desired: DesiredHost) => looked.find((one) => one.desired === desired);
+  const looked = await allHosts(desiredHosts, (desired) => lookOrRefuse(parts, desired, draft === null));
   const left = draft === null ? await leftForLater(parts, looked) : [];
-  const refusalsOf = (some: readonly DesiredHost[]) =>
-    some.flatMap((desired) => {
-      const refusal = foundOf(desired)?.refusal ?? null;
-      return refusal === null ? [] : [joined([refusal, ...(draft === null ? wayWithoutHost(parts, desired) : [])])];
-    });
-  const refusals = refusalsOf(desiredHosts.filter((desired) => !left.includes(desired)));
+  const refusalsOf = (isLeft: boolean) =>
+    looked.flatMap(({ desired, refusal }) =>
+      refusal === null || left.includes(desired) !== isLeft
+        ? []
+        : [joined([refusal, ...(draft === null ? wayWithoutHost(parts, desired) : [])])],
+    );
+  const refusals = refusalsOf(false);
   if (refusals.length > 0) return refusedPlan(judged, refusals);
-  const seen = desiredHosts.map((desired) => ({
+  const seen = looked.map(({ desired, found }) => ({
     ...desired.member,
     host: desired.host.name,
-    holds: foundOf(desired)?.found?.holds,
+    holds: found?.holds,
   }));
   const emptied = desiredHosts[0] && emptiedRefusal(desiredHosts[0].cluster, seen);
   if (emptied) return refusedPlan(judged, [emptied]);
-  const inOrder = desiredHosts.flatMap((desired) => {
-    const found = foundOf(desired)?.found;
-    return found ? [{ desired, found }] : [];
-  });
+  const inOrder = looked.flatMap(({ desired, found }) => (found ? [{ desired, found }] : []));
   const planned = inOrder.map(({ desired, found }) => plannedOnHost(desired.host, found));
   const record = planRecordOf(judged.name, draft, planned);
   parts.store.putDocument(PLANS, record.hash, record);
-  const later = refusalsOf(left);
+  const later = refusalsOf(true);
   const doubts = inOrder.flatMap(({ desired, found }) => objectionsTo(desired.host.name, found.findings).warnings);
   return {
     ...judged,
@@ -345,7 +325,7 @@ async function planOnHosts(
 
 export function planRecordOf(name: string, draft: ClusterDraft | null, hosts: readonly PlannedOnHost[]): PlanRecord {
   const plan = { name, draft, hosts: [...hosts] };
-  return { ...plan, hash: sha256(canonicalPlan(plan)).slice(0, 16) };
+  return { ...plan, hash: sha256(canonicalJson(plan)).slice(0, 16) };
 }
 
 /** The plan without steps, with these refusals added. */

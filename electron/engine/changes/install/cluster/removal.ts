@@ -11,8 +11,8 @@ import type { Change, Looking } from '../../runner/change.ts';
 import { REPLACES_DATA } from '../../runner/conflicts.ts';
 import { compareWithCapture, forgetCapture } from '../host/capture.ts';
 import type { ClusterContext } from '../host/context.ts';
-import { HostApply, hostStepsOf } from '../host/host-apply.ts';
 import type { DesiredHost } from '../host/desired-host.ts';
+import { HostApply, hostStepsOf } from '../host/host-apply.ts';
 import { isAlone, nodeFolderOn } from '../plan/gone.ts';
 import { allHosts } from './all-hosts.ts';
 import type { NodeOnHost } from './node-files.ts';
@@ -46,6 +46,7 @@ export const destroy: Change<{ clusterId: string }, Facts, ProvisioningParts> = 
       cluster,
       confirms: { name, refusal: `Destroying ${name} deletes its data; its name was not repeated.` },
       unfinished: 'judged',
+      resume: { order: { kind: 'destroyCluster', cluster: name } },
       touches: REPLACES_DATA,
       lock: 'reachable',
       steps: [
@@ -91,29 +92,6 @@ function sayTakingOff({ place }: StoredCluster, { member, host }: NodeOnHost) {
     'check that nothing of it is left',
   ].map((what) => ({ host: host.name, what }));
 }
-
-/** For a destruction that has deleted nothing. Changes no host. */
-export const abandonDestruction: Change<{ clusterId: string }, StoredCluster, ProvisioningParts> = {
-  name: 'abandonDestruction',
-  observe: ({ store }, { clusterId }) => store.cluster(clusterId),
-  plan(_, cluster) {
-    const { name, beforeDestroy = 'incomplete' } = cluster;
-    const kept = { ...cluster, lifecycle: beforeDestroy, beforeDestroy: undefined };
-    return {
-      kind: 'membersChange',
-      title: `Abandon the unfinished change of ${name}`,
-      cluster,
-      unfinished: 'judged',
-      lock: 'ignore',
-      steps: [{ title: 'Keep the cluster', risk: 'none', run: ({ parts }) => parts.store.putCluster(kept) }],
-      outcome({ run }) {
-        if (beforeDestroy === 'provisioned') return `${name} stays as it is.`;
-        run.recommend([{ kind: 'applyPlan', cluster: name }]);
-        return `${name} stays. Apply the plan: it starts nodes that were stopped, and tells other consoles.`;
-      },
-    };
-  },
-};
 
 /** Removes all that this console keeps of a cluster. */
 export async function forgetCluster({ store, seeds, keysOf }: ClusterContext, clusterId: string): Promise<void> {

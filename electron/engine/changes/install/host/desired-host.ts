@@ -1,6 +1,7 @@
 import type { MemberAddress } from '../../../../../cluster-node/contract/node-config.ts';
+import type { NodeKeys } from '../../../state/certificates/node-keys.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../../state/store/records.ts';
-import type { NodeKeyFiles, SeedFile } from '../plan/desired.ts';
+import type { SeedFile } from '../plan/desired.ts';
 
 /** The wanted state of a host for one node. */
 export interface DesiredHost {
@@ -12,7 +13,7 @@ export interface DesiredHost {
   /** Members whose address differs from the one in the cluster's log, with their present address. */
   readonly moved: readonly MemberAddress[];
   /** null: created when the plan is applied. */
-  readonly keys: NodeKeyFiles | null;
+  readonly keys: NodeKeys | null;
   /** Text of the file of duties, with their secrets. Missing: the cluster has none. */
   readonly duties?: string | undefined;
   /** null: the node starts without data. */

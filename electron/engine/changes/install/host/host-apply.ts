@@ -5,7 +5,6 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HostPlace } from '../../../../../cluster-node/contract/host-layout.ts';
-import type { ServiceState } from '../../../../../cluster-node/contract/sample.ts';
 import { formatBytes } from '../../../../../cluster-node/contract/wording.ts';
 import { agentTarget } from '../../../hosts/agents/agents.ts';
 import { type HostCall, loginFor } from '../../../hosts/port/host-port.ts';
@@ -18,7 +17,6 @@ import { counted } from '../../../state/failures/pure/wording.ts';
 import type { OperationRun, StepName, StepReport, StepResult } from '../../../state/operations/operations.ts';
 import { transferReport } from '../../../state/operations/transfer.ts';
 import { askService, sayService } from '../../actions/node-service.ts';
-import type { NodeKeyFiles } from '../plan/desired.ts';
 import { isAlone, residueIn } from '../plan/gone.ts';
 import { type HostStep, SEEN_AS_NEWER_SECONDS, targetOfStep } from '../plan/host-plan.ts';
 import { shownPath } from '../plan/obstacles.ts';
@@ -118,9 +116,9 @@ export class HostApply {
     throw new FailureError(isMidway ? obstacle : beforeChanges(obstacle));
   }
 
-  /** Plans again with keys that were created meanwhile. */
-  async useKeys(keys: NodeKeyFiles): Promise<void> {
-    this.#desired = { ...this.#desired, keys };
+  /** Plans again without a new look: with keys that were created meanwhile, or for a node that is not to start. */
+  async planWith(change: Partial<Pick<DesiredHost, 'keys' | 'staysStopped'>>): Promise<void> {
+    this.#desired = { ...this.#desired, ...change };
     this.#looked = await planAgain(this.#parts, this.#desired, this.looked);
   }
 
@@ -149,14 +147,8 @@ export class HostApply {
   async startAsItIs(): Promise<void> {
     await this.#startingStep('Start node', async () => {
       await this.wakeAgent();
-      return { state: 'succeeded', detail: `${this.#desired.member.name} is ${sayService(await this.#ask('start'))}` };
+      return this.ask('start');
     });
-  }
-
-  /** From now on, does not start the node. */
-  async leaveStopped(): Promise<void> {
-    this.#desired = { ...this.#desired, staysStopped: true };
-    this.#looked = await planAgain(this.#parts, this.#desired, this.looked);
   }
 
   /** Executes all steps except the start. Throws FailureError. Completed steps are kept. */
@@ -288,21 +280,20 @@ export class HostApply {
       this.#parts.agents.attach(agentTarget(host, cluster));
       if (!step) return { state: 'unchanged', detail: `${member.name} runs` };
       await agentReady(this.#parts.agents, host, this.#run.signal);
-      const call = step.change === 'restart' ? 'restart' : 'start';
-      const service = await this.#ask(call);
+      const result = await this.ask(step.change === 'restart' ? 'restart' : 'start');
       this.#changed++;
-      return { state: 'succeeded', detail: `${member.name} is ${sayService(service)}` };
+      return result;
     });
   }
 
-  /** Throws FailureError, AgentError. */
-  async #ask(call: 'start' | 'restart'): Promise<ServiceState> {
+  /** Asks the agent to start or restart the node, within a row. Needs no look. Throws FailureError, AgentError. */
+  async ask(call: 'start' | 'restart'): Promise<StepResult> {
     const { cluster, member, host } = this.#desired;
     const at = { clusterId: cluster.clusterId, nodeId: member.nodeId, hostId: host.hostId };
     const service = await this.#at.log.record(host.name, `agent: ${call} ${member.nodeId}`, () =>
       askService(this.#parts.nodes, { ...at, call, wanted: 'running' }, this.#run.signal),
     );
-    if (service?.state === 'running') return service;
+    if (service?.state === 'running') return { state: 'succeeded', detail: `${member.name} is ${sayService(service)}` };
     throw this.#failure({
       kind: 'nodeNotRunning',
       message: `${member.name} does not run: ${service === null ? 'its host is not reporting' : (service.reason ?? service.state)}.`,
@@ -327,10 +318,10 @@ export class HostApply {
   /** Restarts the node even if its files have not changed. Throws FailureError. */
   async restart(): Promise<void> {
     await this.#startingStep('Restart node', async () => {
-      const { cluster, member, host } = this.#desired;
+      const { cluster, host } = this.#desired;
       this.#parts.agents.attach(agentTarget(host, cluster));
       await agentReady(this.#parts.agents, host, this.#run.signal);
-      return { state: 'succeeded', detail: `${member.name} is ${sayService(await this.#ask('restart'))}` };
+      return this.ask('restart');
     });
   }
 
@@ -345,11 +336,8 @@ export class HostApply {
       const { steps, gathered, observed, gone } = await this.#look();
       const left =
         this.#desired.intent === 'gone' ? residueIn({ ...gone, observed }, observed) : steps.map(targetOfStep);
-      if (left.length === 0 && steps.length === 0)
-        return {
-          state: 'succeeded',
-          detail: this.#desired.intent === 'gone' ? 'nothing is left' : 'all is as it should be',
-        };
+      const detail = this.#desired.intent === 'gone' ? 'nothing is left' : 'all is as it should be';
+      if (left.length === 0 && steps.length === 0) return { state: 'succeeded', detail };
       const shown = [...new Set([...left, ...steps.map(targetOfStep)])].map((path) =>
         shownPath(path, gathered.facts.home),
       );

@@ -2,6 +2,7 @@
  * Plans a new cluster and finds what prevents it, from known facts and without contacting the hosts. Used for the
  * preview and, with new facts, for the creation itself.
  */
+
 import { type ClusterSettings, metricsListenerOf } from '../../../../../cluster-node/contract/cluster-settings.ts';
 import { hostPlace } from '../../../../../cluster-node/contract/host-layout.ts';
 import { clientAddressOf, listenAddressesOf } from '../../../../../cluster-node/contract/node-addresses.ts';
@@ -13,6 +14,7 @@ import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
 import { emptySite } from '../../../monitoring/status/leader-site.ts';
 import { plannedSurvival, risksIn } from '../../../monitoring/status/survival.ts';
 import { type Advice, advice, joined, nextStepOf, objections } from '../../../state/failures/pure/advice.ts';
+import type { StoredHost } from '../../../state/store/records.ts';
 import { addressFindings } from './address-fitness.ts';
 import { type FitnessInput, judgeFitness, NEEDED_FREE_BYTES, objectionsTo, WRONG_OFFSET_MS } from './fitness.ts';
 import { lifetimeFinding, rebootWarnings } from './lifetime-fitness.ts';
@@ -25,13 +27,7 @@ export const DEFAULT_CLIENT_PORT = 2379;
 
 export interface PlannedHost extends Pick<FitnessInput, 'memberPorts'> {
   readonly view: HostView;
-  /** null: unknown. */
-  readonly place: {
-    readonly machineId: string | null;
-    readonly bootId: string | null;
-    readonly homeDevice: string;
-    readonly homeInode: string;
-  } | null;
+  readonly place: StoredHost['place'];
   /** null: the host has not described itself since the engine started. */
   readonly gathered: Pick<
     GatheredFacts,
@@ -182,11 +178,8 @@ function warningsOf(input: ClusterPlanInput): Advice[] {
  * which are refused anyway.
  */
 function sharingMachineId(hosts: readonly PlannedHost[]): PlannedHost[][] {
-  const groups = new Map<string, PlannedHost[]>();
-  for (const host of hosts) {
-    const id = host.place?.machineId ?? null;
-    if (id !== null && host.view.origin !== 'lab') groups.set(id, [...(groups.get(id) ?? []), host]);
-  }
+  const known = hosts.filter(({ place, view }) => place?.machineId && view.origin !== 'lab');
+  const groups = Map.groupBy(known, ({ place }) => place?.machineId);
   return [...groups.values()].filter(([first, ...others]) =>
     others.some((other) => first !== undefined && !isSamePlace(first, other)),
   );

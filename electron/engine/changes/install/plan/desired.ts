@@ -1,6 +1,5 @@
 /** Lists everything that a host needs for one node, from the first folder to the running service. */
-import type { ClusterSettings } from '../../../../../cluster-node/contract/cluster-settings.ts';
-import type { Generation } from '../../../../../cluster-node/contract/generation.ts';
+
 import {
   birthOf,
   dataDirOn,
@@ -19,25 +18,20 @@ import {
 } from '../../../../../cluster-node/contract/node-config.ts';
 import { TRUST_FILE } from '../../../../../cluster-node/contract/trust.ts';
 import { type Labelled, labelOf } from '../../../../contract/labels.ts';
+import type { NodeKeys } from '../../../state/certificates/node-keys.ts';
+import type { Beginning, StoredCluster } from '../../../state/store/records.ts';
 import { backupSender } from './backup-sender.ts';
 import { drivesTimer } from './drives-timer.ts';
 import { equivalentContacts } from './former-contacts.ts';
+import { parentOf } from './observed-host.ts';
 import type { Access, FileResource, Phase, Resource } from './resources.ts';
 import { storageReader } from './storage-reader.ts';
 import { unitOf } from './unit.ts';
 
 export interface DesiredInput {
   readonly place: HostPlace;
-  readonly cluster: {
-    readonly clusterId: string;
-    readonly name: string;
-    readonly generation?: Generation | undefined;
-    readonly runtimeVersion: string;
-    readonly releaseVersion: string;
-    readonly heartbeatMs: number;
-    readonly electionTimeoutMs: number;
-    readonly settings?: ClusterSettings | undefined;
-  };
+  readonly cluster: Pick<StoredCluster, 'clusterId' | 'name' | 'generation' | 'runtimeVersion' | 'releaseVersion'> &
+    Pick<StoredCluster, 'heartbeatMs' | 'electionTimeoutMs' | 'settings'>;
   readonly host?: Labelled;
   readonly member: MemberAddress & NodeAddresses;
   /** The cluster's first voters. */
@@ -58,7 +52,7 @@ export interface DesiredInput {
   /** Snapshot for a restored cluster. null: the cluster starts empty. */
   readonly seed: SeedFile | null;
   /** null: the keys are created when the plan is applied. */
-  readonly keys: NodeKeyFiles | null;
+  readonly keys: NodeKeys | null;
   /** Text of the file of duties. Missing: the cluster has none. */
   readonly duties?: string | undefined;
   /** Do not start the node. */
@@ -67,23 +61,7 @@ export interface DesiredInput {
   readonly digest: (text: string) => string;
 }
 
-export interface SeedFile {
-  readonly slot: number;
-  /** SHA-256 as lower-case hex. */
-  readonly sha256: string;
-  readonly bytes: number;
-  /** The nodes raise the revision by this amount. */
-  readonly revisionBump: number;
-  /** All first members have started with it. */
-  readonly isPlanted: boolean;
-}
-
-export interface NodeKeyFiles {
-  readonly authority: string;
-  readonly peer: { readonly certificate: string; readonly key: string };
-  readonly client: { readonly certificate: string; readonly key: string };
-  readonly trust?: string;
-}
+export type SeedFile = Beginning['seed'];
 
 /** Folder of the node's data. */
 export function dataDirOf(input: Pick<DesiredInput, 'place' | 'member' | 'dataFolder'>): string {
@@ -342,8 +320,4 @@ function service({ member: { nodeId, name }, staysStopped }: DesiredInput): Reso
 
 function json(value: unknown): string {
   return `${JSON.stringify(value, null, 2)}\n`;
-}
-
-function parentOf(path: string): string {
-  return path.slice(0, path.lastIndexOf('/')) || '/';
 }

@@ -14,7 +14,7 @@ import {
   wantsOf,
 } from '../../../../../cluster-node/contract/host-layout.ts';
 import { noDrivesTimer } from './drives-timer.ts';
-import type { ObservedHost } from './observed-host.ts';
+import { childrenOf, type ObservedHost, parentOf } from './observed-host.ts';
 import type { Phase, Resource } from './resources.ts';
 import { noSocketService } from './socket-service.ts';
 
@@ -181,18 +181,8 @@ export function residueIn(input: GoneInput, observed: ObservedHost): string[] {
   return [...left, ...services];
 }
 
-function childrenOf(folder: string, observed: ObservedHost): string[] {
-  return [...observed.entries.keys()].filter(
-    (path) => path.startsWith(`${folder}/`) && !path.slice(folder.length + 1).includes('/'),
-  );
-}
-
 function emptyFolder(phase: Phase, path: string): Resource {
   return { phase, kind: 'noEmptyFolder', path };
-}
-
-function parentOf(path: string): string {
-  return path.slice(0, path.lastIndexOf('/')) || '/';
 }
 
 function nameOf(path: string): string {

@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { canonicalJson } from './canonical-json.ts';
 import { type GoneInput, goneFromHost, residueIn } from './gone.ts';
 import { planHost, targetOfStep } from './host-plan.ts';
 import { desired, HostUnderTest, nodeId, placeOf } from './host-under-test.ts';
-import { canonicalPlan, plannedOnHost, whatChanged } from './plan-record.ts';
+import { plannedOnHost, whatChanged } from './plan-record.ts';
 import { undoOf } from './undo.ts';
 
 const places = ['home', 'system'] as const;
@@ -173,7 +174,7 @@ describe('the hash of a plan', () => {
       { resources: wanted, observed: host, steps: planHost(wanted, host) },
     );
   };
-  const text = (host: HostUnderTest) => canonicalPlan({ name: 'orders', draft: null, hosts: [planned(host)] });
+  const text = (host: HostUnderTest) => canonicalJson({ name: 'orders', draft: null, hosts: [planned(host)] });
 
   it('is the same for the same, at another time and with other figures beside', () => {
     const [host, later] = [new HostUnderTest(), new HostUnderTest()];

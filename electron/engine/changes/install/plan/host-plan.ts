@@ -5,7 +5,7 @@
  */
 import { formatBytes } from '../../../../../cluster-node/contract/wording.ts';
 import { lineDiff } from './line-diff.ts';
-import type { ObservedEntry, ObservedHost, ObservedService } from './observed-host.ts';
+import { childrenOf, type ObservedEntry, type ObservedHost, type ObservedService } from './observed-host.ts';
 import { type Access, type FileResource, type Resource, type ServiceResource, targetOf } from './resources.ts';
 import { setAsideTo } from './set-aside.ts';
 
@@ -204,9 +204,5 @@ export function targetOfStep(step: HostStep): string {
 function emptiesWith(folder: string, seen: ObservedHost, before: readonly HostStep[]): boolean {
   if (seen.entries.get(folder)?.type !== 'folder') return false;
   const gone = new Set(before.filter((step) => step.change === 'remove').map(targetOfStep));
-  for (const path of seen.entries.keys()) {
-    const isChild = path.startsWith(`${folder}/`) && !path.slice(folder.length + 1).includes('/');
-    if (isChild && !gone.has(path)) return false;
-  }
-  return true;
+  return childrenOf(folder, seen).every((path) => gone.has(path));
 }

@@ -98,3 +98,11 @@ function entryOf([raw = '', owner = '', group = '', bytes = '', changedAtUnixSec
     changedAtUnixSeconds: Number(changedAtUnixSeconds),
   };
 }
+
+export function childrenOf(folder: string, { entries }: ObservedHost): string[] {
+  return [...entries.keys()].filter((path) => path !== folder && parentOf(path) === folder);
+}
+
+export function parentOf(path: string): string {
+  return path.slice(0, path.lastIndexOf('/')) || '/';
+}

@@ -15,7 +15,6 @@ import {
   placeSchema,
 } from '../../../../contract/model.ts';
 import { planStepSchema } from '../../../../contract/plan.ts';
-import { canonicalJson } from './canonical-json.ts';
 import type { HostStep } from './host-plan.ts';
 import type { ObservedHost } from './observed-host.ts';
 import { type Resource, targetOf } from './resources.ts';
@@ -105,11 +104,6 @@ function seenOf(resource: Resource, observed: ObservedHost): string {
       return `${entry.type} ${entry.owner}:${entry.group} ${entry.mode.toString(8)} ${what}`.trimEnd();
     }
   }
-}
-
-/** The text that the plan's hash is computed from. It is equal for the same hosts, states and requests. */
-export function canonicalPlan(plan: Omit<PlanRecord, 'hash'>): string {
-  return canonicalJson(plan);
 }
 
 const NAMED_AT_MOST = 5;

@@ -73,29 +73,25 @@ export interface SetAsideResource {
 }
 
 export type Resource =
-  | { readonly phase: Phase; readonly kind: 'user'; readonly name: string; readonly home: string }
-  | { readonly phase: Phase; readonly kind: 'folder'; readonly path: string; readonly access: Access }
   | FileResource
-  | {
-      readonly phase: Phase;
-      readonly kind: 'link';
-      readonly path: string;
-      readonly to: string;
-      readonly needsNoRestart?: boolean;
-    }
   | ShippedResource
   | ServiceResource
   | SetAsideResource
+  | ({ readonly phase: Phase } & Other);
+
+type Other =
+  | { readonly kind: 'user'; readonly name: string; readonly home: string }
+  | { readonly kind: 'folder'; readonly path: string; readonly access: Access }
+  | { readonly kind: 'link'; readonly path: string; readonly to: string; readonly needsNoRestart?: boolean }
   /** An active timer of the host's systemd. */
-  | { readonly phase: Phase; readonly kind: 'timer'; readonly name: string }
+  | { readonly kind: 'timer'; readonly name: string }
   /** A timer that is stopped, like the service that it starts. */
-  | { readonly phase: Phase; readonly kind: 'noTimer'; readonly name: string; readonly service: string }
+  | { readonly kind: 'noTimer'; readonly name: string; readonly service: string }
   /** A socket on which the host's systemd listens. */
-  | { readonly phase: Phase; readonly kind: 'socket'; readonly name: string }
-  | { readonly phase: Phase; readonly kind: 'noSocket'; readonly name: string }
+  | { readonly kind: 'socket'; readonly name: string }
+  | { readonly kind: 'noSocket'; readonly name: string }
   /** A login that lingers. `path`: logind's file. `note`: Synod's file, which says that it has turned this on. */
   | {
-      readonly phase: Phase;
       readonly kind: 'linger';
       readonly path: string;
       readonly note: string;
@@ -103,22 +99,21 @@ export type Resource =
       readonly bySudo: boolean;
     }
   /** Lingering that Synod has turned on is off again. `path`: the note. */
-  | { readonly phase: Phase; readonly kind: 'noLinger'; readonly path: string; readonly user: string }
+  | { readonly kind: 'noLinger'; readonly path: string; readonly user: string }
   /** A service that is stopped and disabled. */
-  | { readonly phase: Phase; readonly kind: 'noService'; readonly nodeId: string; readonly unit: NodeUnit }
+  | { readonly kind: 'noService'; readonly nodeId: string; readonly unit: NodeUnit }
   /** A file or link of Synod to delete. */
-  | { readonly phase: Phase; readonly kind: 'noFile'; readonly path: string }
+  | { readonly kind: 'noFile'; readonly path: string }
   /** A folder of Synod to delete with its content. */
   | {
-      readonly phase: Phase;
       readonly kind: 'noTree';
       readonly path: string;
       /** Its files are notes of the tables of nftables that begin like this. Those are deleted first. */
       readonly tablePrefix?: string;
     }
   /** A folder to delete if it is empty. */
-  | { readonly phase: Phase; readonly kind: 'noEmptyFolder'; readonly path: string }
-  | { readonly phase: Phase; readonly kind: 'noUser'; readonly name: string };
+  | { readonly kind: 'noEmptyFolder'; readonly path: string }
+  | { readonly kind: 'noUser'; readonly name: string };
 
 /** Text for people: a path, a user or a node. */
 export function targetOf(resource: Resource): string {
