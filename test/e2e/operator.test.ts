@@ -146,6 +146,14 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.button('Delete 1 key').click();
     await here.shown(here.at('undo-standing'), /complete: 1 key deleted/);
     await here.button('Done').click();
+
+    await here.button('Undo to a time…').click();
+    await here.dialog.getByRole('textbox', { name: 'Since' }).fill('2h ago');
+    await here.shown(here.dialog, /The first time that orders has recorded is/);
+    const [, earliest = ''] = /has recorded is (.*?),/.exec(await here.dialog.innerText()) ?? [];
+    await here.dialog.getByRole('textbox', { name: 'Since' }).fill(earliest);
+    await here.shown(here.dialog, /1 to delete[^]*motd[^]*Type orders to confirm/);
+    await here.page.keyboard.press('Escape');
   });
 
   it('follows a drill that was saved elsewhere, and keeps what it deletes as a draft', async () => {

@@ -81,8 +81,8 @@ function* walk(port: Port, request: Request & { withKeys: boolean }, take: (summ
     const isWanted = request.onlyDeletions && byStamp && !mayHaveDeletion(port, from, upTo) ? null : byStamp;
     const summaries: Summary[] = [];
     // Only a single revision has more changes than one step takes.
-    for (let skip = 0; isWanted && summarize(port, { ...request, from, upTo, skip, isWanted }, summaries); ) {
-      skip += STEP;
+    for (let skip = 0; ; skip += STEP) {
+      if (isWanted === null || !summarize(port, { ...request, from, upTo, skip, isWanted }, summaries)) break;
       step++;
       yield;
       // Another machine may have the changes of a revision in another order.

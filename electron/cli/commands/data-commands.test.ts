@@ -115,7 +115,7 @@ async function advisedBy(command: string): Promise<string> {
   await failureOf(command);
   expect(process.exitCode).toBe(2);
   process.exitCode = undefined;
-  return commandAfter('To run it', [vi.mocked(print).mock.lastCall?.[0]].flat().join());
+  return commandAfter('To run it', (vi.mocked(print).mock.lastCall as [string[]])[0].join());
 }
 
 /** Writes "worse" a minute ago, after a recorded write two minutes before that. */

@@ -24,31 +24,11 @@ export function ChangeTable(props: {
   onUndo: ((revision: number) => void) | null;
 }) {
   const { onUndo } = props;
-  const columns: Columns<ListedChange, ReactNode> = {
-    time: ({ stamp }) => (stamp ? timeText(stamp.atUnixMs) : <span className="text-faint">{NOT_RECORDED}</span>),
-    change: (one) => (
-      <span className={cn(one.deletes > 0 && 'text-bad', one.puts + one.deletes > 1 && 'font-semibold')}>
-        {changeText(one)}
-      </span>
-    ),
-    keys: (one) => (
-      <a className="flex hover:underline" href={linkToKey(props.clusterId, one.isOneKey ? one.prefix : folderOf(one))}>
-        <RowName text={changedKeysText(one)} />
-      </a>
-    ),
-    by: ({ stamp }) => (
-      <p className="truncate" title={stamp === null ? undefined : `${byText(stamp)}\n${whyText(stamp)}`.trim()}>
-        {stamp && byText(stamp)}
-        {whyText(stamp) !== '' && <q className="block truncate text-xs text-dim">{whyText(stamp)}</q>}
-      </p>
-    ),
-    revision: (one) => formatCount(one.revision),
-  };
   return (
     <Table
       data-testid="changes"
       rows={props.changes}
-      columns={columns}
+      columns={columnsOf(props.clusterId)}
       classes={{
         time: 'w-0 whitespace-nowrap text-dim',
         change: 'w-0 whitespace-nowrap',
@@ -71,6 +51,29 @@ export function ChangeTable(props: {
       )}
     />
   );
+}
+
+function columnsOf(clusterId: string): Columns<ListedChange, ReactNode> {
+  return {
+    time: ({ stamp }) => (stamp ? timeText(stamp.atUnixMs) : <span className="text-faint">{NOT_RECORDED}</span>),
+    change: (one) => (
+      <span className={cn(one.deletes > 0 && 'text-bad', one.puts + one.deletes > 1 && 'font-semibold')}>
+        {changeText(one)}
+      </span>
+    ),
+    keys: (one) => (
+      <a className="flex hover:underline" href={linkToKey(clusterId, one.isOneKey ? one.prefix : folderOf(one))}>
+        <RowName text={changedKeysText(one)} />
+      </a>
+    ),
+    by: ({ stamp }) => (
+      <p className="truncate" title={stamp === null ? undefined : `${byText(stamp)}\n${whyText(stamp)}`.trim()}>
+        {stamp && byText(stamp)}
+        {whyText(stamp) !== '' && <q className="block truncate text-xs text-dim">{whyText(stamp)}</q>}
+      </p>
+    ),
+    revision: (one) => formatCount(one.revision),
+  };
 }
 
 const folderOf = ({ prefix }: ListedChange) => prefix.slice(0, prefix.lastIndexOf('/') + 1);
