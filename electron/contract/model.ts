@@ -36,16 +36,13 @@ export const nameSchema = z
 
 /** Where Synod installs on a host: `home`, below the login's home; `system`, in system folders, which needs root. */
 export const placeSchema = z.enum(['home', 'system']);
+const HIDDEN_FOLDER = 'no name in the path may begin with "." or "-", so a hidden folder cannot be used';
 /** An absolute path of plain names without a final slash. */
 export const folderSchema = z
   .string()
   .max(200)
-  .regex(/^(\/[A-Za-z0-9_][A-Za-z0-9._-]*)+$/, {
-    error: ({ input }) =>
-      /^(\/[\w.-]+)+$/.test(String(input))
-        ? 'no name in the path may begin with "." or "-", so a hidden folder cannot be used'
-        : 'give an absolute path of letters, digits, ".", "_" and "-"',
-  });
+  .refine((path) => !/^\/(.*\/)?[.-]/.test(path), { error: HIDDEN_FOLDER, abort: true })
+  .regex(/^(\/[A-Za-z0-9_][A-Za-z0-9._-]*)+$/, 'give an absolute path of letters, digits, ".", "_" and "-"');
 
 /** A failure with everything the operator needs: host, command, output and next step. */
 export const failureSchema = z.object({
