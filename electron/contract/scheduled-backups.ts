@@ -176,7 +176,8 @@ export function couldSendLog({
   backups?: BackupsView | undefined;
   settings?: ClusterSettings | undefined;
 }): boolean {
-  return takesBackups(backups) && backups?.settings.store !== undefined && settings?.recordChanges !== true;
+  if (settings?.recordChanges || backups?.isLogSent) return false;
+  return takesBackups(backups) && backups?.settings.store !== undefined;
 }
 
 export function describeGap({ cause, to }: Gap): string {

@@ -70,7 +70,7 @@ function Periods({ periods, gaps }: Restorable) {
           to: ({ to }) => (to === null ? 'now' : timeOf(to)),
           'can be restored': ({ text }) => text,
         }}
-        classes={{ 'can be restored': 'w-full whitespace-normal' }}
+        classes={{ from: 'tabular-nums', 'can be restored': 'w-full whitespace-normal' }}
         rowClass={({ isGap }) => isGap && 'text-warn'}
       />
     </div>
