@@ -6,16 +6,13 @@ import { type ReplayJob, type ReplayOutcome, replayLineSchema } from '../../../.
 import type { EngineResources } from '../../../state/computer/resources.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 
-/** Each entry makes short-lived objects, and each collection of them has a fixed cost. */
-const YOUNG_HEAP = '--min-semi-space-size=16';
-
 /** The process has ended when this settles. Throws FailureError `notReplayed`. */
 export async function runReplay(
   { nodeExecutable, nodeBundlePath }: Pick<EngineResources, 'nodeExecutable' | 'nodeBundlePath'>,
   job: ReplayJob,
   { signal, onSlot }: { readonly signal: AbortSignal; readonly onSlot: (slot: number) => void },
 ): Promise<ReplayOutcome> {
-  const child = spawn(nodeExecutable, [YOUNG_HEAP, nodeBundlePath, 'replay'], { signal, windowsHide: true });
+  const child = spawn(nodeExecutable, [nodeBundlePath, 'replay'], { signal, windowsHide: true });
   let notStarted = '';
   child.on('error', ({ message }) => (notStarted = message));
   const closed = new Promise((resolve) => child.on('close', resolve));
