@@ -169,7 +169,9 @@ function TargetForm({ source }: { source: MomentSource }) {
 }
 
 /** With the fields for S3, the form fills the dialog. */
-const scrollTo = (element: HTMLElement | null) => void element?.scrollIntoView({ block: 'nearest' });
+function scrollTo(element: HTMLElement | null): void {
+  element?.scrollIntoView({ block: 'nearest' });
+}
 
 function Refusal({ source }: { source: MomentSource }) {
   const { error } = source.replay;

@@ -8,7 +8,7 @@ import type { EngineResources } from '../../../state/computer/resources.ts';
 import { needsIdentity } from '../../backup/age.ts';
 import { fetchPieces, fetchSnapshot, type Trouble, type Work } from './fetch.ts';
 import { notRead, type Placed, type Stored } from './find-store.ts';
-import { type Flaw, noSuchMoment, notRecorded, sayFlaw } from './pure/refusals.ts';
+import { type Flaw, noSuchMoment, notRecorded, sayFlaw } from './refusals.ts';
 import { type Route, routeTo } from './pure/route.ts';
 import { runReplay } from './replay-process.ts';
 
