@@ -28,6 +28,7 @@
  *   night      a drive fails and backups go to S3 on hosts of the lab, with no console; then the site is lost
  *   recorder   what the flight recorder costs a node
  *   counting   what counting its clients' calls costs a node
+ *   stamps     what times, authors and the log in a store cost in puts and memory, beside 0.3.0
  *   console    the whole console with 100 hosts and 50 nodes, from the hosts to the screen; the tab Data with 500,000 keys
  *   drill      what a long drill costs the engine
  *   patroni    the manual's drill with a probe that writes to PostgreSQL under Patroni
@@ -82,6 +83,7 @@ const suites: Readonly<Record<string, Suite>> = {
   night: { load: async () => (await import('./night.ts')).benchNight, file: 'night.ts' },
   recorder: { load: async () => (await import('./recorder.ts')).benchRecorder, file: 'recorder.ts' },
   counting: { load: async () => (await import('./counting.ts')).benchCounting, file: 'counting.ts' },
+  stamps: { load: async () => (await import('./stamps.ts')).benchStamps, file: 'stamps.ts' },
   console: { load: async () => (await import('./console/suite.ts')).benchConsole, file: 'console/suite.ts' },
   drill: { load: async () => (await import('./drill.ts')).benchDrill, file: 'drill.ts' },
   patroni: { load: async () => (await import('./patroni.ts')).benchPatroni, file: 'patroni.ts' },

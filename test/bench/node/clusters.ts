@@ -25,6 +25,8 @@ import {
   peerLeaf,
 } from '../../../electron/engine/state/certificates/certificates.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
+import { newClusterSettings } from '../../../cluster-node/contract/cluster-settings.ts';
+import { dutiesText } from '../../../cluster-node/contract/duties.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
 import { peerEtcd } from '../peer-etcd.ts';
@@ -68,10 +70,17 @@ interface ClusterOptions {
   readonly hasClientTls?: boolean;
 }
 
+interface SynodOptions extends ClusterOptions {
+  readonly bundle?: string;
+  readonly isRecording?: boolean;
+  /** Backups and the log go to a folder. */
+  readonly hasStore?: boolean;
+}
+
 /** Rejects when the data would not be on a disk. */
 export async function startSynodCluster(
   size = SIZE,
-  { mountDisk, hasClientTls, bundle, isRecording }: ClusterOptions & { bundle?: string; isRecording?: boolean } = {},
+  { mountDisk, hasClientTls, bundle, isRecording, hasStore }: SynodOptions = {},
 ): Promise<BenchCluster> {
   const cluster = await createTestCluster(size);
   refuseMemory(cluster.root);
@@ -80,14 +89,23 @@ export async function startSynodCluster(
     node.editConfig((config) => {
       if (!hasClientTls) (config['tls'] as { client: unknown }).client = null;
       if (isRecording) config['recordChanges'] = true;
+      if (hasStore) config['backupEveryMs'] = newClusterSettings.backupEveryMs;
       if (mountDisk) config['dataDir'] = 'disk/data';
     });
   }
+  if (hasStore) giveStore(cluster);
   for (const node of cluster.nodes) node.start(node.configPath, bundle);
   const clientFiles = hasClientTls ? await writeClientFiles(cluster.root, cluster.authority) : null;
   const nodes = cluster.nodes.map((node) => synodNode(node, clientFiles, bundle));
   const transfer = (from: BenchNode, to: BenchNode) => transferSynod(cluster, { from, to });
   return led({ name: 'synod', nodes, transfer, close: () => cluster.close() });
+}
+
+function giveStore({ root, nodes }: TestCluster): void {
+  const store = { kind: 'folder', path: join(root, 'store') } as const;
+  mkdirSync(store.path);
+  const text = dutiesText({ duties: { revision: 1, backups: { store } }, secrets: {} });
+  for (const { dir } of nodes) writeFileSync(join(dir, 'duties.json'), text);
 }
 
 /** The cluster once it has a leader. One that finds none is ended: nobody else could. */
