@@ -7,7 +7,7 @@ import * as pb from '../contract/etcd/rpc.ts';
 import { checkOperation, checkRange, checkTxn, isLarge } from '../machine/check.ts';
 import type { Operation } from '../machine/command.ts';
 import { etcdErrors } from '../machine/errors.ts';
-import type { OperationResult } from '../machine/machine.ts';
+import type { OperationResult } from '../machine/execute.ts';
 import { decodePut } from '../machine/put-request.ts';
 import { type AnyResponse, isReadOnly, isSerializable, responseBytes } from '../machine/transaction.ts';
 import { prefixOfKey } from '../metrics/clients/prefix.ts';

@@ -7,7 +7,7 @@ import { encodeMessage } from '../basics/encode-message.ts';
 import * as pb from '../contract/etcd/rpc.ts';
 import { checkOperation } from '../machine/check.ts';
 import type { Operation } from '../machine/command.ts';
-import type { OperationResult } from '../machine/machine.ts';
+import type { OperationResult } from '../machine/execute.ts';
 import { decodeRequest, explain, fail, Headers, unary } from './calls.ts';
 import { type Conversation, type ConversationMethod, noRoom, type Speaker } from './grpc-conversation.ts';
 import { tooManyRequests } from './grpc-frame.ts';

@@ -9,7 +9,8 @@ import type { MemberAddress } from '../contract/node-config.ts';
 import type { PeerRelease } from '../contract/peer-release.ts';
 import type { AuthorText } from '../contract/stamp.ts';
 import type { Operation } from '../machine/command.ts';
-import type { KeyValueMachine, OperationResult } from '../machine/machine.ts';
+import type { OperationResult } from '../machine/execute.ts';
+import type { KeyValueMachine } from '../machine/machine.ts';
 import type { Watches } from '../machine/watches.ts';
 import type { ClientMeter } from '../metrics/clients/client-meter.ts';
 

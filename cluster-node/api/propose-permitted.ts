@@ -4,7 +4,7 @@
  */
 import type { Operation } from '../machine/command.ts';
 import type { EtcdError } from '../machine/errors.ts';
-import type { OperationResult } from '../machine/machine.ts';
+import type { OperationResult } from '../machine/execute.ts';
 import type { Caller } from './caller.ts';
 import { runSteps } from './later-steps.ts';
 import type { NodePort } from './port.ts';

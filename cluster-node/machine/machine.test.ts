@@ -3,7 +3,8 @@ import { describe, expect, test } from 'vitest';
 import * as pb from '../contract/etcd/rpc.ts';
 import { CommandFormatError, decodeCommand, encodeCommand, type Operation } from './command.ts';
 import { etcdErrors } from './errors.ts';
-import { KeyValueMachine, type OperationResult } from './machine.ts';
+import type { OperationResult } from './execute.ts';
+import { KeyValueMachine } from './machine.ts';
 
 const bytes = (text: string) => new Uint8Array(Buffer.from(text, 'latin1'));
 const text = (data: Uint8Array) => Buffer.from(data).toString('latin1');

@@ -5,34 +5,20 @@
  */
 import type { Slot } from '../contract/ballot.ts';
 import { isConfigurationValue } from '../contract/configuration.ts';
-import type {
-  CompactionRequest,
-  CompactionResponse,
-  DeleteRangeRequest,
-  DeleteRangeResponse,
-  LeaseGrantRequest,
-  LeaseGrantResponse,
-  LeaseRevokeRequest,
-  LeaseRevokeResponse,
-  PutResponse,
-  RangeRequest,
-  ResponseHeader,
-  TxnRequest,
-  TxnResponse,
-} from '../contract/etcd/rpc.ts';
+import type { RangeRequest, TxnRequest } from '../contract/etcd/rpc.ts';
 import type { RequestId } from '../contract/peer.ts';
 import type { DatabaseState } from '../formats/etcd-buckets.ts';
 import { AdminState } from './admin/admin-state.ts';
 import { etcdAuthOf } from './admin/etcd-auth.ts';
 import { checkOperation, checkRange } from './check.ts';
-import { decodeCommand, type Operation } from './command.ts';
-import { type EtcdError, etcdErrors } from './errors.ts';
+import { decodeCommand } from './command.ts';
+import type { EtcdError } from './errors.ts';
+import { execute, type OperationResult } from './execute.ts';
 import type { Held } from './held.ts';
 import type { KeyHistory } from './key-change.ts';
 import { hashKeys } from './key-hash.ts';
-import type { LeaseEnd } from './lease-request.ts';
 import type { Leases } from './leases.ts';
-import { type Admit, type RangeResult, range, revisionError, revisionHeader } from './range.ts';
+import { type RangeResult, range, revisionError } from './range.ts';
 import { PageCounts } from './page-counts.ts';
 import { Reading } from './reading.ts';
 import { mixed, runningChecksum } from './running-checksum.ts';
@@ -43,27 +29,7 @@ import { MachineSnapshot } from './snapshot-view.ts';
 import type { RevisionAt, Stamps, StoredStamp } from './stamps.ts';
 import { atOnce, type Steps } from './steps.ts';
 import { Store, type StoreView } from './store.ts';
-import { deleteRange, deletionBytes, put, putError, transact } from './transaction.ts';
 import { checkWork } from './txn-work.ts';
-
-/** The result of one operation. Headers carry the revision only; the API fills in the rest. */
-export type OperationResult =
-  | { readonly kind: 'put'; readonly response: PutResponse }
-  | { readonly kind: 'deleteRange'; readonly response: DeleteRangeResponse }
-  | { readonly kind: 'txn'; readonly response: TxnResponse }
-  | { readonly kind: 'compact'; readonly response: CompactionResponse }
-  | { readonly kind: 'leaseGrant'; readonly response: LeaseGrantResponse }
-  | { readonly kind: 'leaseRevoke'; readonly response: LeaseRevokeResponse }
-  | { readonly kind: 'leaseRenew'; readonly response: LeaseRenewals }
-  | { readonly kind: 'leaseEnd' | 'clock'; readonly response: { readonly header: ResponseHeader } }
-  | { readonly kind: 'admin'; readonly response: { readonly header: ResponseHeader; readonly hasChanged: boolean } }
-  | { readonly kind: 'error'; readonly error: EtcdError };
-
-export interface LeaseRenewals {
-  readonly header: ResponseHeader;
-  /** Time to live of each lease that was to be renewed; null: there is no such lease. */
-  readonly seconds: readonly (number | null)[];
-}
 
 export interface MachineContent extends Pick<DatabaseState, 'leases' | 'auth'> {
   readonly view: StoreView;
@@ -87,14 +53,6 @@ interface Running {
   readonly keyCount: number;
   readonly waiting: (() => void)[];
 }
-
-/**
- * Limit on the bytes that one change may read. Every node executes it, even those that answer no client, so one
- * client's request must fit into the memory of all of them.
- */
-const MAX_READ_IN_LOG_BYTES = 64 * 1024 * 1024;
-
-const admitInLog: Admit = (bytes) => (bytes > MAX_READ_IN_LOG_BYTES ? etcdErrors.requestTooLarge : null);
 
 export class KeyValueMachine {
   readonly #store = new Store();
@@ -200,7 +158,8 @@ export class KeyValueMachine {
     if (stamp !== undefined) this.#store.stamps.witness(this.#store.revision, stamp.atUnixMs);
     if (operation.isLarge) this.hasExecutedLarge = true;
     const error = this.admin.refusal(operation, user) ?? checkOperation(operation);
-    const change = error ? ({ kind: 'error', error } as const) : this.#change(operation);
+    const entry = { store: this.#store, admin: this.admin, slot, stamp };
+    const change = error ? ({ kind: 'error', error } as const) : execute(operation, entry);
     if ('kind' in change) return this.#end({ request, result: change }, value.length);
     const { hash, liveKeys: keyCount } = this.#store;
     this.#running = { steps: change, request, valueBytes: value.length, hash, keyCount, waiting: [] };
@@ -334,85 +293,5 @@ export class KeyValueMachine {
     this.#appliedUpTo += 1;
     this.#schedule.applied(this.#appliedUpTo, valueBytes, this.#store.storedBytes);
     return applied;
-  }
-
-  #change(operation: Operation): OperationResult | Steps<OperationResult> {
-    switch (operation.kind) {
-      case 'put': {
-        const error = putError(this.#store, operation.request);
-        return error ? { kind: 'error', error } : { kind: 'put', response: put(this.#store, operation.request) };
-      }
-      case 'deleteRange':
-        return this.#deleteRange(operation.request);
-      case 'txn':
-        return this.#transact(operation.request);
-      case 'compact':
-        return this.#compact(operation.request);
-      case 'leaseGrant':
-        return this.#grantLease(operation.request);
-      case 'leaseRevoke':
-        return this.#revokeLease(operation.request);
-      case 'leaseRenew': {
-        const seconds = operation.request.map((id) => this.#store.leases.renew(id, this.#appliedUpTo + 1));
-        return { kind: 'leaseRenew', response: { header: revisionHeader(this.#store.revision), seconds } };
-      }
-      case 'leaseEnd':
-        return this.#endLeases(operation.request);
-      case 'admin': {
-        const outcome = this.admin.change(operation.request);
-        if (typeof outcome !== 'boolean') return { kind: 'error', error: outcome };
-        return { kind: 'admin', response: { header: revisionHeader(this.#store.revision), hasChanged: outcome } };
-      }
-      case 'clock': {
-        const { stamps, revision } = this.#store;
-        const unixMs = this.#stamp?.atUnixMs ?? Infinity;
-        if (operation.request.wrongUnixMs === stamps.lastUnixMs && unixMs < stamps.lastUnixMs) stamps.setBack(unixMs);
-        return { kind: 'clock', response: { header: revisionHeader(revision) } };
-      }
-    }
-  }
-
-  *#deleteRange(request: DeleteRangeRequest): Steps<OperationResult> {
-    const error = admitInLog(yield* deletionBytes(this.#store, request));
-    return error
-      ? { kind: 'error', error }
-      : { kind: 'deleteRange', response: yield* deleteRange(this.#store, request) };
-  }
-
-  *#transact(request: TxnRequest): Steps<OperationResult> {
-    const response = yield* transact(this.#store, request, admitInLog);
-    return 'error' in response ? { kind: 'error', error: response.error } : { kind: 'txn', response };
-  }
-
-  #grantLease({ ID: id, TTL: ttl }: LeaseGrantRequest): OperationResult {
-    const { leases } = this.#store;
-    if (id === 0n) return { kind: 'error', error: etcdErrors.leaseNotFound };
-    if (leases.get(id) !== undefined) return { kind: 'error', error: etcdErrors.leaseExists };
-    leases.grant({ id, ttl: Number(ttl), renewedAt: this.#appliedUpTo + 1 });
-    const header = revisionHeader(this.#store.revision);
-    return { kind: 'leaseGrant', response: { header, ID: id, TTL: ttl, error: '' } };
-  }
-
-  *#revokeLease({ ID: id }: LeaseRevokeRequest): Steps<OperationResult> {
-    if (this.#store.leases.get(id) === undefined) return { kind: 'error', error: etcdErrors.leaseNotFound };
-    yield* this.#store.endLease(id);
-    return { kind: 'leaseRevoke', response: { header: revisionHeader(this.#store.visibleRevision) } };
-  }
-
-  /** Ends each lease in a transaction of its own. */
-  *#endLeases(ends: readonly LeaseEnd[]): Steps<OperationResult> {
-    for (const { id, renewedAt } of ends) {
-      if (this.#store.leases.get(id)?.renewedAt !== renewedAt) continue;
-      yield* this.#store.endLease(id);
-      this.#store.commit(this.#stamp);
-    }
-    return { kind: 'leaseEnd', response: { header: revisionHeader(this.#store.revision) } };
-  }
-
-  #compact({ revision }: CompactionRequest): OperationResult {
-    if (revision <= this.#store.compactedUpTo) return { kind: 'error', error: etcdErrors.compacted };
-    if (revision > this.#store.revision) return { kind: 'error', error: etcdErrors.futureRevision };
-    this.#store.compact(Number(revision));
-    return { kind: 'compact', response: { header: revisionHeader(this.#store.revision) } };
   }
 }

@@ -6,7 +6,8 @@ import { expect, test } from 'vitest';
 import * as pb from '../contract/etcd/rpc.ts';
 import { encodeCommand, type Operation } from './command.ts';
 import { etcdErrors } from './errors.ts';
-import { KeyValueMachine, type OperationResult } from './machine.ts';
+import type { OperationResult } from './execute.ts';
+import { KeyValueMachine } from './machine.ts';
 
 const MIB = 1024 * 1024;
 const refused = { kind: 'error', error: etcdErrors.requestTooLarge };

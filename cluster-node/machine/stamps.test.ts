@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { Random } from '../basics/random.ts';
 import * as pb from '../contract/etcd/rpc.ts';
-import { decodeCommand, encodeCommand, type Operation } from './command.ts';
+import { CommandFormatError, decodeCommand, encodeCommand, type Operation } from './command.ts';
 import { KeyValueMachine } from './machine.ts';
 import { PAGE_STAMPS } from './stamp-pages.ts';
 import type { StoredStamp } from './stamps.ts';
@@ -37,7 +37,7 @@ test('a command carries its stamp beside its user, and is refused if it ends ins
   const bytes = encodeCommand(envelope, clock(77));
   expect(decodeCommand(bytes)).toEqual({ ...envelope, operation: clock(77) });
   for (let length = 1; length < bytes.length; length++)
-    expect(() => decodeCommand(bytes.subarray(0, length))).toThrow();
+    expect(() => decodeCommand(bytes.subarray(0, length))).toThrow(CommandFormatError);
 });
 
 test('a time is never before the one of the revision before, and only changes get a stamp', () => {
@@ -127,7 +127,7 @@ test.for([1, 2, 3])('nodes agree on every stamp, however they sweep and restart 
   let restarting = new KeyValueMachine();
   const expected = new Map<number, StoredStamp>();
   let nowMs = 1000;
-  let begun: { snapshot: ReturnType<KeyValueMachine['snapshot']>; digest: string } | null = null;
+  let begun = { snapshot: sweeping.snapshot(), digest: digestOf(bytesOf(idle)) };
   for (let slot = 1; slot <= 30_000; slot++) {
     nowMs += below(3000) === 0 ? 2 ** 32 : below(20);
     const dice = below(4000);
@@ -151,8 +151,7 @@ test.for([1, 2, 3])('nodes agree on every stamp, however they sweep and restart 
       for (const [at, one] of expected) expected.set(at, { ...one, atUnixMs: Math.min(one.atUnixMs, stamp.atUnixMs) });
     sweeping.sweep(below(30));
     if (slot % 3000 !== 0) continue;
-    if (begun)
-      expect(digestOf(Buffer.concat(Array.from(begun.snapshot.chunks(), (c) => Buffer.from(c))))).toBe(begun.digest);
+    expect(digestOf(Buffer.concat(Array.from(begun.snapshot.chunks(), (c) => Buffer.from(c))))).toBe(begun.digest);
     const bytes = bytesOf(restarting);
     begun = { snapshot: sweeping.snapshot(), digest: digestOf(bytes) };
     expect([idle, sweeping].map((machine) => digestOf(bytesOf(machine)))).toEqual([begun.digest, begun.digest]);

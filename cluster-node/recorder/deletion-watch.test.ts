@@ -39,9 +39,9 @@ test('reports a deleted range once, with its folder and author', () => {
 
 test('adds up a loop that deletes key by key, and leaves out the reason of a console', () => {
   const { remove, pass } = storeOf({ 'a/': 2000 });
-  for (let at = 0; at < 150; at++) {
-    remove(`a/${at}`, { by: 'synod:console' });
-    if (at % 10 === 0) expect(pass(1)).toEqual([]);
+  for (let second = 0; second < 15; second++) {
+    for (let at = 0; at < 10; at++) remove(`a/${10 * second + at}`, { by: 'synod:console' });
+    expect(pass(1)).toEqual([]);
   }
   expect(pass(5)).toMatchObject([
     { keys: 150, fromRevision: 2002, toRevision: 2151, stamp: { author: { why: null } } },

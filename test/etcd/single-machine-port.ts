@@ -5,7 +5,8 @@ import { firstConfiguration } from '../../cluster-node/contract/configuration.ts
 import { OWN_RELEASE, type PeerRelease } from '../../cluster-node/contract/peer-release.ts';
 import { NODE_AUTHOR } from '../../cluster-node/contract/stamp.ts';
 import { encodeCommand, type Operation } from '../../cluster-node/machine/command.ts';
-import { KeyValueMachine, type OperationResult } from '../../cluster-node/machine/machine.ts';
+import type { OperationResult } from '../../cluster-node/machine/execute.ts';
+import { KeyValueMachine } from '../../cluster-node/machine/machine.ts';
 import { Watches } from '../../cluster-node/machine/watches.ts';
 import { ClientMeter } from '../../cluster-node/metrics/clients/client-meter.ts';
 import { LeaseWarden } from '../../cluster-node/runtime/clients/lease-warden.ts';

@@ -5,7 +5,8 @@ import type { ConfigurationChange, Member } from '../../contract/configuration.t
 import type { MemberAddress, NodeConfig } from '../../contract/node-config.ts';
 import type { RequestId } from '../../contract/peer.ts';
 import { encodeCommand, type Operation } from '../../machine/command.ts';
-import type { KeyValueMachine, OperationResult } from '../../machine/machine.ts';
+import type { OperationResult } from '../../machine/execute.ts';
+import type { KeyValueMachine } from '../../machine/machine.ts';
 import { hasPut } from '../../machine/transaction.ts';
 import { Watches } from '../../machine/watches.ts';
 import type { ClientMeter } from '../../metrics/clients/client-meter.ts';

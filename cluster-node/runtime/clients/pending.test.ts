@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import type { OperationResult } from '../../machine/machine.ts';
+import type { OperationResult } from '../../machine/execute.ts';
 import { PendingCalls } from './pending.ts';
 
 const result = { kind: 'error' } as OperationResult;

@@ -2,7 +2,7 @@
 import { NodeUnavailableError } from '../../api/port.ts';
 import type { Slot } from '../../contract/ballot.ts';
 import { NumberMap } from '../../basics/number-map.ts';
-import type { OperationResult } from '../../machine/machine.ts';
+import type { OperationResult } from '../../machine/execute.ts';
 
 /** No client waits longer than this for a read. */
 const READ_LIFE_MS = 10_000;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { OperationResult } from '../../machine/machine.ts';
+import type { OperationResult } from '../../machine/execute.ts';
 import type { Standing } from '../state/log-comparison.ts';
 import { PendingCalls } from './pending.ts';
 import { ServingGate } from './serving-gate.ts';

@@ -16,7 +16,11 @@ function leaderWith(wrongByMs: (number | null)[], isWanted = true) {
   const members = [1, 2, 3].map((memberSlot) => ({
     memberSlot,
     role: 'voter' as const,
-    ...{ nodeId: 'n', name: 'n', address: 'a', peerPort: 1, clientPort: 2 },
+    nodeId: 'n',
+    name: 'n',
+    address: 'a',
+    peerPort: 1,
+    clientPort: 2,
   }));
   const propose = (operation: Operation, stamp = stamper.stamp('ann')) => {
     const sequence = machine.appliedUpTo + 1;
