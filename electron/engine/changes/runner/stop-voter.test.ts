@@ -41,8 +41,10 @@ it('asks for the turn although an outage is accepted, but does not depend on it'
   expect([await stop(cluster, true), cluster.happened]).toEqual([null, ['takeTurn']]);
 });
 
-it('goes on if the nodes are too few to take turns', async () => {
-  expect(await stop(answering({ kind: 'tooFewVoters', reason: '' }))).toBeNull();
+it('decides on new samples if the nodes have no voter to spare', async () => {
+  const becoming = (next: Example) => stop(Object.assign(answering({ kind: 'tooFewVoters', reason: '' }), { next }));
+  expect(await becoming(whole)).toBeNull();
+  expect(await becoming(withoutThird)).toMatchObject({ kind: 'wouldLoseQuorum' });
 });
 
 it('stops a node that the others call idle only if it is not seen to work', async () => {

@@ -81,8 +81,9 @@ async function admit(port: NodePort, stop: Stopping): Promise<string | undefined
       if (++lateAnswers < LATE_ANSWERS) continue;
       throw refusedByNodes(stop, status, { kind: 'noAnswer', reason: 'Their answers take too long to rely on.' });
     }
-    if (consent.outage || result.kind === 'tooFewVoters') return undefined;
-    if (result.kind === 'noAnswer') return checkOnNews(port, stop);
+    if (consent.outage) return undefined;
+    // With too few voters, another console may have just removed one.
+    if (result.kind === 'noAnswer' || result.kind === 'tooFewVoters') return checkOnNews(port, stop);
     if (result.inMaintenance !== undefined) {
       const obstacle = besideMaintenance(stop, status, result.inMaintenance);
       if (obstacle !== null) throw obstacle;
@@ -102,7 +103,7 @@ function grantsLocks({ members }: ClusterStatus): boolean {
   return members.every(({ sample }) => sample === null || sample.guardsStops === true);
 }
 
-/** Where the nodes cannot be asked, samples that were taken from now on decide. */
+/** Where the nodes grant no lock, samples that were taken from now on decide. */
 async function checkOnNews(port: NodePort, stop: Stopping): Promise<undefined> {
   const { consent, signal } = stop;
   if (consent.outage) return;
