@@ -5,6 +5,7 @@ import { type NamedPiece, readPieceName } from '../../contract/pieces.ts';
 import type { ReplayJob } from '../../contract/replay.ts';
 import { FileStreamReader } from '../../formats/file-stream.ts';
 import { PieceError } from '../../formats/piece-format.ts';
+import { decrypted } from './age-stream.ts';
 
 const READ_BYTES = 1 << 20;
 
@@ -47,18 +48,4 @@ async function decrypterOf(identity: string): Promise<Decrypter> {
   const decrypter = new (await import('age-encryption')).Decrypter();
   for (const key of identity.match(/AGE-SECRET-KEY-[A-Z0-9-]+/g) ?? []) decrypter.addIdentity(key);
   return decrypter;
-}
-
-/** The library's messages may quote the key. */
-async function* decrypted(bytes: AsyncIterable<Uint8Array>, decrypter: Promise<Decrypter>): AsyncIterable<Uint8Array> {
-  const plain = await decrypter
-    .then((one) => one.decrypt(ReadableStream.from(bytes)))
-    .catch(() => {
-      throw new Error('the given secret key does not open it, or its beginning is damaged');
-    });
-  try {
-    yield* plain;
-  } catch {
-    throw new Error('it is cut off or damaged, and cannot be decrypted');
-  }
 }
