@@ -4,7 +4,8 @@ import { CONSOLE_USER } from '../../cluster-node/contract/console-user.ts';
 import { EtcdClient } from '../../electron/engine/hosts/etcd/client.ts';
 import { issue, userLeaf } from '../../electron/engine/state/certificates/certificates.ts';
 import { endpointOf } from '../../electron/engine/state/store/records.ts';
-import { etcdctlOf } from '../etcd/node-clients.ts';
+import { base64 } from '../etcd/any-call.ts';
+import { clientOf, etcdctlOf } from '../etcd/node-clients.ts';
 import { hasReleased, releasedBundle } from '../fixtures/released-bundle.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';
@@ -79,8 +80,16 @@ it('all nodes know who wrote and when, beside a leader whose clock is a day ahea
   const stranger = await connect(second, 'bob');
   await expect(stranger.inspect('RevisionAt', { unixMs: 0, serializable: true })).rejects.toThrow('permission denied');
   await Promise.all(cluster.nodes.map((node) => node.kill()));
-  await cluster.begin();
-  for (const node of cluster.nodes) expect(await stampsAt(node, 'k')).toEqual(stamps);
+  // A write waits at the wrong clock, which knows no other yet.
+  wrong.start();
+  const lone = await connect(wrong);
+  await until('the lone node to answer', () => lone.get('k', { serializable: true }));
+  const patient = await clientOf(cluster, wrong, CONSOLE_USER);
+  const early = until('a leader', () => patient.must('kv/put', { key: base64('k') }));
+  for (const node of cluster.nodes.slice(1)) node.start();
+  await early;
+  for (const node of cluster.nodes) expect((await stampsAt(node, 'k')).slice(0, stamps.length)).toEqual(stamps);
+  expect((await stampsAt(wrong, 'k')).at(-1)?.atUnixMs).toBeLessThanOrEqual(Date.now());
 });
 
 it.runIf(hasReleased())('recording begins when the last node of 0.3.0 is upgraded', async () => {

@@ -213,6 +213,19 @@ export class ClientPort implements NodePort {
   }
 
   propose(operation: Operation, timeoutMs: number, by?: Requester): Promise<OperationResult> {
+    if (!this.stamper.isUnchecked) return this.#propose(operation, timeoutMs, by);
+    // The request needs a leader anyway, and by then the others have told their clocks.
+    const deadlineMs = performance.now() + timeoutMs;
+    return this.readBarrier(timeoutMs, by).then(
+      () => this.#propose(operation, Math.max(0, deadlineMs - performance.now()), by),
+      (error: NodeUnavailableError) => {
+        this.#parts.meters.tally.onWriteFailed(error.reason);
+        throw error;
+      },
+    );
+  }
+
+  #propose(operation: Operation, timeoutMs: number, by?: Requester): Promise<OperationResult> {
     const { pending, loop, meters } = this.#parts;
     const refusal = this.#refusal() ?? this.#refusalOfChange(operation);
     if (refusal) {

@@ -16,6 +16,10 @@ export class MajorityClock {
   /** The last two of each member. A reading that was delayed is too early, so the later one counts. */
   readonly #heard = new Map<MemberSlot, readonly [number, number]>();
 
+  get hasHeardAnother(): boolean {
+    return this.#heard.size > 0;
+  }
+
   /** All `nowMs` are monotonic. */
   hear(from: MemberSlot, unixMs: number, nowMs: number): void {
     const offsetMs = unixMs - nowMs;

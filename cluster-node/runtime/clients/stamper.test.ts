@@ -71,6 +71,13 @@ test.for<[string, (number | null)[], number]>([
   expect(errorMs()).toBe(expectedMs);
 });
 
+test('knows that its own clock is unchecked until it hears another', async () => {
+  const { stamper, pass } = leaderWith([HOUR, 0, null]);
+  expect(stamper.isUnchecked).toBe(true);
+  await pass(5000);
+  expect([stamper.isUnchecked, leaderWith([0, null, null], false).stamper.isUnchecked]).toEqual([false, false]);
+});
+
 test('one late reading of the others, or their absence, moves no time', async () => {
   const { node, pass, errorMs } = leaderWith([HOUR, 0, 0]);
   await pass(5000);

@@ -43,6 +43,13 @@ export class Stamper {
     return this.#isRecording ? { atUnixMs: this.unixMs(), author } : undefined;
   }
 
+  /** This node has heard no other clock since its start, so nothing would correct its own. */
+  get isUnchecked(): boolean {
+    if (this.#clock.hasHeardAnother || !this.#isRecording) return false;
+    const { members, self } = this.#port;
+    return members.some(({ role, memberSlot }) => role === 'voter' && memberSlot !== self.memberSlot);
+  }
+
   hear(from: MemberSlot, unixMs: number): void {
     this.#clock.hear(from, unixMs, this.#parts.nowMs());
     this.#adjustedAtMs = Number.NEGATIVE_INFINITY;
