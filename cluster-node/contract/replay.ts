@@ -44,3 +44,6 @@ export type ReplayOutcome = z.infer<typeof outcomeSchema>;
 
 export const replayLineSchema = z.union([z.object({ kind: z.literal('progress'), slot: z.number() }), outcomeSchema]);
 export type ReplayLine = z.infer<typeof replayLineSchema>;
+
+/** A time that is this far ahead of a later one in the log is from a wrong clock. */
+export const CLOCK_DOUBT_MS = 60_000;

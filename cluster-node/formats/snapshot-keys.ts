@@ -18,6 +18,8 @@ export class SnapshotKeys {
   #key: Uint8Array | null = null;
   readonly #admin: Buffer[] = [];
   #isWhole = false;
+  /** Known once the snapshot is whole. Read-only outside this class. */
+  hasStamps = false;
 
   /** `onPair` is called for each key that is not deleted. Its arguments are valid only during the call. */
   constructor(onPair: (key: Uint8Array, value: Uint8Array) => void) {
@@ -40,6 +42,7 @@ export class SnapshotKeys {
   }
 
   #record(kind: number, payload: Uint8Array): void {
+    if (kind === recordKind.clock) this.hasStamps = true;
     if (kind === recordKind.admin) this.#admin.push(Buffer.from(payload));
     if (kind === recordKind.pair && this.#key !== null) this.#onPair(this.#key, payload.subarray(PAIR_BYTES));
     this.#key = kind === recordKind.key ? Uint8Array.from(payload) : null;

@@ -100,6 +100,17 @@ test('a time gives the last revision that is not after it, and the leases of tha
   expect(await replayed(pieces, time(999))).toEqual({ kind: 'snapshotTooLate' });
 });
 
+test('a time is found behind wrong times that were set back', async () => {
+  log.put({ key: 'stamped in the future' }, 9e9);
+  const pieces = [log.piece(2000)];
+  log.execute({ kind: 'clock', request: { wrongUnixMs: 9e9 } }, 3000);
+  log.put({ key: 'a' }, 4000);
+  log.put({ key: 'b' }, 6000);
+  pieces.push(log.piece(7000));
+  expect(await replayed(pieces, time(5000))).toMatchObject({ revision: 4 });
+  expect(await replayed(pieces, time(2500))).toMatchObject({ revision: 2 });
+});
+
 test('a time among revisions without one is not guessed', async () => {
   log.put({ key: 'a' }, null);
   log.put({ key: 'b' }, 3000);

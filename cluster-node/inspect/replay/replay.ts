@@ -1,6 +1,7 @@
 /** Executes pieces of the log on a snapshot up to a target, and writes the result as a seed. */
 import type { Slot } from '../../contract/ballot.ts';
-import type { ReplayJob, ReplayOutcome } from '../../contract/replay.ts';
+import { readPieceName } from '../../contract/pieces.ts';
+import { CLOCK_DOUBT_MS, type ReplayJob, type ReplayOutcome } from '../../contract/replay.ts';
 import { PieceReader } from '../../formats/piece-format.ts';
 import { KeyValueMachine } from '../../machine/machine.ts';
 import { readSnapshotFile } from '../../storage/snapshot-file.ts';
@@ -17,9 +18,11 @@ export async function replay(job: ReplayJob, onProgress: (slot: Slot) => void): 
   if (typeof machine === 'string') return { kind: 'badSnapshot', reason: machine };
   if (target.kind === 'time' && machine.stamps.lastUnixMs > target.atUnixMs) return { kind: 'snapshotTooLate' };
   const stop = new Stop(machine, target);
+  const endUnixMs = readPieceName(job.files.at(-1)?.names.at(-1) ?? '')?.untilUnixMs ?? 0;
   let pieces = 0;
   for await (const file of piecesOf(job)) {
-    if (stop.isFound) break;
+    const mayBeSetBack = target.kind === 'time' && machine.stamps.lastUnixMs > endUnixMs + CLOCK_DOUBT_MS;
+    if (stop.isFound && !mayBeSetBack) break;
     if (file.piece.firstSlot > machine.appliedUpTo + 1)
       return { kind: 'badSnapshot', reason: `it ends at slot ${machine.appliedUpTo}, before its note says` };
     const reason = await execute(file, { machine, stop, onProgress }).catch(reasonOf);

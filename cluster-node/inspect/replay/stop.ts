@@ -19,7 +19,7 @@ export interface State {
 }
 
 export class Stop {
-  /** No later entry can change the state that is kept. */
+  /** No later entry can change the state that is kept, except one that sets wrong times back. */
   isFound = false;
   /** Revisions without a time follow this one, and nothing tells whether they are before the target. */
   unsureAfter: number | null = null;
@@ -38,11 +38,15 @@ export class Stop {
 
   apply(slot: Slot, value: Uint8Array, { revision, untilUnixMs }: Piece): void {
     const target = this.#target;
+    const { lastUnixMs } = this.#machine.stamps;
     const isNear = !this.isFound && value.length > 0 && !isConfigurationValue(value);
     if (isNear && target.kind === 'time') this.#towardsTime(slot, value, { atUnixMs: target.atUnixMs, untilUnixMs });
     else if (isNear && target.kind === 'revision' && target.revision <= revision)
       this.#towardsRevision(slot, value, target.revision);
     else this.#machine.apply(slot, value);
+    // Wrong times were set back, so what seemed to be after the target is before it.
+    if (target.kind === 'time' && lastUnixMs > target.atUnixMs && this.#machine.stamps.lastUnixMs <= target.atUnixMs)
+      this.#goOn();
   }
 
   /** Call it once, after the last entry. */
@@ -80,10 +84,13 @@ export class Stop {
     if (this.#kept === null) {
       if (stampedAt === null && untilUnixMs > atUnixMs) this.unsureAfter ??= revision;
     } else if (stampedAt === null || machine.stamps.lastUnixMs > atUnixMs) this.isFound = true;
-    else {
-      this.#kept.view.close();
-      this.#kept = null;
-    }
+    else this.#goOn();
+  }
+
+  #goOn(): void {
+    this.#kept?.view.close();
+    this.#kept = null;
+    this.isFound = false;
   }
 }
 

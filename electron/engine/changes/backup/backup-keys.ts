@@ -16,6 +16,8 @@ type KeyDigests = Map<string, string>;
 export interface Restored {
   readonly keys: KeyDigests;
   readonly isAuthEnabled: boolean;
+  /** It is from a cluster that has recorded changes. */
+  readonly hasStamps?: boolean;
 }
 
 /** What it meets. */
@@ -38,7 +40,7 @@ export async function keysOfBackup(path: string, content: BackupContent): Promis
   const start = 'format' in content ? 0 : MAGIC.length;
   const pieces = createReadStream(path, { start, end: start + content.snapshotBytes - 1, highWaterMark: 1 << 20 });
   for await (const bytes of pieces as AsyncIterable<Buffer>) reader.add(bytes);
-  return { keys, isAuthEnabled: reader.isAuthEnabled };
+  return { keys, isAuthEnabled: reader.isAuthEnabled, hasStamps: reader.hasStamps };
 }
 
 async function keysOfDatabase(path: string, bytes: number): Promise<Restored> {

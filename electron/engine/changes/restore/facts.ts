@@ -43,6 +43,8 @@ export interface RestoreFacts {
   readonly certificates?: ClusterKeysView | null;
   readonly source: Source;
   readonly keys: KeyChanges | null;
+  /** The data is from a cluster that has recorded changes. */
+  readonly hasStamps?: boolean;
   /** Whether authentication is on. null: unknown. */
   readonly auth: Readonly<Record<'now' | 'after', boolean | null>>;
   /** The release that this console installs. */
@@ -115,5 +117,5 @@ async function compare(parts: ClusterContext, cluster: StoredCluster, source: So
   const [wanted, nodes] = await Promise.all([source.keys(), answeringNodes(parts, cluster)]);
   const present = wanted && (await keyChanges(nodes, wanted));
   const auth = { now: present?.isAuthEnabled ?? null, after: wanted?.isAuthEnabled ?? null };
-  return { keys: present?.changes ?? null, auth };
+  return { keys: present?.changes ?? null, auth, hasStamps: wanted?.hasStamps ?? false };
 }

@@ -52,13 +52,24 @@ function sayAuth({ now, after }: RestoreFacts['auth']): string[] {
     : [];
 }
 
-export function warningsOf({ cluster, source, auth, away, stopped, releaseVersion }: RestoreFacts): Advice[] {
+export function warningsOf({
+  cluster,
+  source,
+  auth,
+  hasStamps,
+  away,
+  stopped,
+  releaseVersion,
+}: RestoreFacts): Advice[] {
   const unmanaged = (cluster.unmanaged ?? []).map(({ name }) => name);
   const [bytes, quota] = [source.backup?.snapshotBytes ?? 0, cluster.settings?.quotaBytes ?? Infinity];
   const tooLarge = `The backup has ${formatBytes(bytes)}, so every put would be refused until you raise the quota of ${formatBytes(quota)}.`;
   return [
     ...(bytes > quota ? [asLoss(tooLarge)] : []),
     ...settingLosses(cluster),
+    ...(hasStamps && !cluster.settings?.recordChanges
+      ? [asLoss('This data has recorded changes, so the cluster can then no longer go back to Synod 0.3.0.')]
+      : []),
     ...source.warnings,
     ...sayAuth(auth),
     ...away.map(

@@ -103,3 +103,10 @@ test('the backup of an earlier release gives only its own revision', () => {
     ['noLog', 7, undefined],
   ]);
 });
+
+test('a backup that is dated in the future neither ends the way to a time nor hides a gap', () => {
+  const backups = [backup(1, 10), backup(70, 15)];
+  const pieces = [piece(2, [11, 20]), piece(20, [21, 30]), piece(50, [31, 40])];
+  expect(way(time(45), { backups, pieces })).toEqual(['backup at 1', 20, 30, 40]);
+  expect(way(time(45), { backups, pieces: [...pieces.slice(0, 2), piece(50, [36, 40])] })[0]).toBe('logMissing');
+});

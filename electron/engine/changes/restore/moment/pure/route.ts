@@ -3,7 +3,7 @@ import type { BackupNote } from '../../../../../../cluster-node/contract/backups
 import { parseGenerationId } from '../../../../../../cluster-node/contract/generation.ts';
 import { piecesAfter } from '../../../../../../cluster-node/contract/periods.ts';
 import type { Piece } from '../../../../../../cluster-node/contract/pieces.ts';
-import type { RestoreTarget } from '../../../../../../cluster-node/contract/replay.ts';
+import { CLOCK_DOUBT_MS, type RestoreTarget } from '../../../../../../cluster-node/contract/replay.ts';
 
 /** A write has the time at which it arrived, and may be chosen this much later. */
 const IN_FLIGHT_MS = 10_000;
@@ -80,7 +80,8 @@ export function routeTo<B extends Note, P extends Piece>(
   { all, usable }: { readonly all: Holdings; readonly usable: Holdings<B, P> },
 ): Route<B, P> | NoRoute {
   const marks = generationAt(target, all);
-  const end = target.kind === 'latest' ? marks.at(-1) : marks.find((mark) => compared(mark, target) >= 0);
+  const end =
+    target.kind === 'latest' ? marks.at(-1) : possibleEnds(target, marks).find((mark) => compared(mark, target) >= 0);
   if (end === undefined) return noRoute(target, { all, usable });
   // A backup of the very revision may be hours later, and have other users, roles and leases.
   const before = target.kind === 'revision' ? { ...target, revision: target.revision - 1 } : target;
@@ -89,6 +90,17 @@ export function routeTo<B extends Note, P extends Piece>(
     if (pieces) return { kind: 'route', backup, pieces, end };
   }
   return noRoute(target, { all, usable });
+}
+
+/** A mark that was dated in the future does not hold all writes up to its time. */
+function possibleEnds(target: RestoreTarget, marks: readonly Mark[]): Mark[] {
+  let earliestUnixMs = Infinity;
+  const isDatedRight = ({ atUnixMs }: Mark) =>
+    atUnixMs <= (earliestUnixMs = Math.min(earliestUnixMs, atUnixMs)) + CLOCK_DOUBT_MS;
+  return marks
+    .toReversed()
+    .filter((mark) => target.kind !== 'time' || isDatedRight(mark))
+    .toReversed();
 }
 
 /** null: they do not reach the target. */
