@@ -92,7 +92,7 @@ export class LogShipper {
   async tick(): Promise<void> {
     const port = this.#port;
     const duties = port.duties();
-    if (duties === null) return;
+    if (duties === null) return port.keepFrom(1);
     const { revision, location } = duties;
     const isForgiven = port.nowUnixMs() - (this.#failure?.atUnixMs ?? 0) > FAILURE_KEPT_MS;
     if (revision !== this.#revision || isForgiven) this.#failure = null;

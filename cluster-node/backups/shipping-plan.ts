@@ -6,6 +6,8 @@ export const PIECE_EVERY_MS = 30_000;
 /** So often an idle cluster says that nothing was written, and any cluster checks that the store still has its files. */
 export const IDLE_EVERY_MS = 600_000;
 const RETRY_MS = 10_000;
+/** Each attempt pauses its node for a moment. So while the store is away, the leader tries only this often. */
+const LEADER_REST_MS = 300_000;
 const FIRST_BACKOFF_MS = 120_000;
 
 export interface Shipper extends ShipperState {
@@ -39,14 +41,10 @@ export function resumeAt({ backup, log }: StoreEnds, shippers: readonly Shipper[
 /** Followers go before the leader, which has more to do. Those that have failed go last, and take turns. */
 export function firstInLine({ shippers, progress }: Situation): Shipper | undefined {
   const from = progress && resumeAt(progress, shippers);
+  const placeOf = ({ failure, leads }: Shipper) => (failure ? failure.atUnixMs + (leads ? LEADER_REST_MS : 0) : 0);
   return shippers
     .filter(({ isAble, firstSlot }) => isAble && (from === null || firstSlot <= from.slot + 1))
-    .sort(
-      (a, b) =>
-        (a.failure?.atUnixMs ?? 0) - (b.failure?.atUnixMs ?? 0) ||
-        Number(a.leads) - Number(b.leads) ||
-        a.memberSlot - b.memberSlot,
-    )[0];
+    .sort((a, b) => placeOf(a) - placeOf(b) || Number(a.leads) - Number(b.leads) || a.memberSlot - b.memberSlot)[0];
 }
 
 export function sentUnixMsOf(shippers: readonly Shipper[]): number {
