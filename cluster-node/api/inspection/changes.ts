@@ -168,9 +168,15 @@ class StampFilter {
     let isMatch = this.#matches.get(text);
     if (isMatch === undefined) {
       const author = authorIn(text);
-      isMatch = author !== null && authorName(author).toLowerCase().includes(this.#filter.by.toLowerCase());
+      isMatch = author !== null && hasWords(authorName(author), this.#filter.by);
       this.#matches.set(text, isMatch);
     }
     return isMatch;
   }
+}
+
+/** Whole words only, in either case: an undo of 10.0.0.7 must not take 10.0.0.70 back. */
+function hasWords(name: string, words: string): boolean {
+  const literal = words.trim().replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&');
+  return new RegExp(String.raw`(?<![\p{L}\p{N}_-])${literal}(?![\p{L}\p{N}_-])`, 'iu').test(name);
 }

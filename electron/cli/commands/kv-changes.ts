@@ -34,7 +34,7 @@ import {
 } from './data.ts';
 
 const pickOptions = {
-  '--by <name>': 'only changes whose author contains this: a user, certificate, address or operator',
+  '--by <name>': 'only changes of this user, certificate, address or operator',
   '--deletions': 'only changes that deleted keys',
 };
 const targetOptions = {

@@ -54,6 +54,7 @@ describe('the list of changes', () => {
       5906, 5905, 5904, 5903,
     ]);
     expect(await revisions(store, { by: 'ann' })).toEqual([9000, 6000, 4100, 3000]);
+    for (const part of ['an', 'nn', 'a.n', '(']) expect(await revisions(store, { by: part })).toEqual([]);
     expect(await revisions(store, { onlyDeletions: true })).toEqual([4100]);
     const { next } = await list(store, { by: 'ann', limit: 2 });
     expect(await list(store, { by: 'ann', upTo: next })).toMatchObject({
