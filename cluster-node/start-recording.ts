@@ -19,7 +19,7 @@ export function startRecording(parts: NodeParts, { boot, port }: Running, look: 
   });
   const deletions = new DeletionWatch((revision) => stampOf(port, revision));
   const events: SamplerParts['events'] = (nowMs) => {
-    const found = deletions.look(port.machine, nowMs);
+    const found = deletions.observe(port.machine, nowMs);
     return found ? [{ kind: 'massDeletion', text: `saw ${found.deletion.keys} keys deleted`, ...found }] : [];
   };
   return new RecorderSampler({ ...parts, tally: meters.tally, look, events, self: loaded.self.memberSlot });

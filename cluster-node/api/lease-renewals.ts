@@ -5,7 +5,7 @@
  * A lease from before a restore is not renewed, so its holder learns of the loss. It is not revoked either: its keys
  * stay until it expires, so that nobody gets a lock while the holder may still count on it.
  */
-import type { LeaseRenewals as Renewed } from '../machine/machine.ts';
+import type { LeaseRenewals as Renewed } from '../machine/execute.ts';
 import type { NodePort, Requester } from './port.ts';
 
 /** How long renewals wait for a proposal before them that is not answered. */

@@ -23,9 +23,9 @@ export interface StampPage {
   authorNumbers: Uint16Array;
 }
 
-export const revisionIn = (page: StampPage, at: number) => page.firstRevision + (page.revisions[at] as number);
-export const timeIn = (page: StampPage, at: number) => page.firstUnixMs + (page.times[at] as number);
-export const authorIn = (page: StampPage, at: number) => page.authors[page.authorNumbers[at] as number] as AuthorText;
+export const revisionOf = (page: StampPage, at: number) => page.firstRevision + (page.revisions[at] as number);
+export const timeAt = (page: StampPage, at: number) => page.firstUnixMs + (page.times[at] as number);
+export const authorAt = (page: StampPage, at: number) => page.authors[page.authorNumbers[at] as number] as AuthorText;
 
 /** The last index below `length` for which the test holds, or -1. It must hold for all earlier ones too. */
 export function lastWhere(length: number, holds: (at: number) => boolean): number {

@@ -8,14 +8,14 @@
 import type { InspectionAnswer } from '../contract/inspection.ts';
 import type { AuthorText } from '../contract/stamp.ts';
 import {
-  authorIn,
+  authorAt,
   lastWhere,
   pageUpTo,
   placeIn,
-  revisionIn,
+  revisionOf,
   type StampPage,
   StampPages,
-  timeIn,
+  timeAt,
 } from './stamp-pages.ts';
 import type { Steps } from './steps.ts';
 
@@ -49,8 +49,8 @@ export class Stamps {
     const pages = this.#pages.list;
     const page = pages[pageUpTo(pages, revision)];
     const at = page === undefined ? -1 : placeIn(page, revision);
-    if (page === undefined || at === -1 || authorIn(page, at) === NO_AUTHOR) return null;
-    return { atUnixMs: timeIn(page, at), author: authorIn(page, at) };
+    if (page === undefined || at === -1 || authorAt(page, at) === NO_AUTHOR) return null;
+    return { atUnixMs: timeAt(page, at), author: authorAt(page, at) };
   }
 
   /** The revision that the store had at that time. Stamps before the history are left out, because nodes drop them at different times. */
@@ -84,7 +84,7 @@ export class Stamps {
     this.#pages = new StampPages(pages.slice(0, kept));
     for (const page of pages.slice(kept))
       for (let at = 0; at < page.length; at++)
-        this.#pages.append(revisionIn(page, at), Math.min(timeIn(page, at), this.lastUnixMs), authorIn(page, at));
+        this.#pages.append(revisionOf(page, at), Math.min(timeAt(page, at), this.lastUnixMs), authorAt(page, at));
   }
 
   /** The stamps as they are now, while more are added. Those before `compactedUpTo` count only if they are marked. */
@@ -122,7 +122,7 @@ export class Stamps {
     const entry = (number: number, at: number): Entry | null => {
       const page = pages[number];
       if (page === undefined || at >= page.length) return null;
-      return { revision: revisionIn(page, at), atUnixMs: timeIn(page, at), author: authorIn(page, at) };
+      return { revision: revisionOf(page, at), atUnixMs: timeAt(page, at), author: authorAt(page, at) };
     };
     const number = lastWhere(pages.length, (one) => holds(entry(one, 0) as Entry));
     const at = lastWhere(pages[number]?.length ?? 0, (one) => holds(entry(number, one) as Entry));
@@ -159,8 +159,8 @@ export class StampView {
     const page = this.pages[number] as StampPage;
     const marks = this.#marks[number];
     for (let at = 0; at < page.length; at++) {
-      const revision = revisionIn(page, at);
-      if (revision >= this.compactedUpTo || marks?.[at] === 1) look(revision, timeIn(page, at), authorIn(page, at));
+      const revision = revisionOf(page, at);
+      if (revision >= this.compactedUpTo || marks?.[at] === 1) look(revision, timeAt(page, at), authorAt(page, at));
     }
   }
 }

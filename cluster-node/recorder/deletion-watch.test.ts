@@ -20,7 +20,7 @@ function storeOf(folders: Record<string, number>) {
   const remove = (key: string, { end = '', by = 'script' } = {}) =>
     run({ kind: 'deleteRange', request: { key: Buffer.from(key), rangeEnd: Buffer.from(end), prevKv: false } }, by);
   const pass = (seconds: number) =>
-    Array.from({ length: seconds }, () => watch.look(machine, (nowMs += 1000))?.deletion ?? []).flat();
+    Array.from({ length: seconds }, () => watch.observe(machine, (nowMs += 1000))?.deletion ?? []).flat();
   for (const [folder, keys] of Object.entries(folders)) for (let at = 0; at < keys; at++) put(`${folder}${at}`);
   pass(1);
   return { put, remove, pass };

@@ -32,7 +32,7 @@ export class DeletionWatch {
   }
 
   /** Call this about once a second. `ms` is the time since the deletion began. */
-  look(machine: KeyValueMachine, nowMs: number): { deletion: MassDeletion; ms: number } | null {
+  observe(machine: KeyValueMachine, nowMs: number): { deletion: MassDeletion; ms: number } | null {
     if (!machine.isSettled) return null;
     const now = { machine, revision: machine.revision, keys: machine.keyCount, atMs: nowMs };
     const { from, to: lowest } = this.#fall?.from.machine === machine ? this.#fall : { from: now, to: now };

@@ -48,8 +48,12 @@ async function parse(hint: string): Promise<void> {
 
 it.each(remedySchema.shape.kind.options)('has a command for %s that the parser accepts', async (kind) => {
   const named = { cluster: 'orders', node: 'node-1', host: 'db1', hosts: ['db1', 'db2'], folder: '/data' };
-  const remedies = [{ kind }, { kind, ...named, authority: 'SHA256:abc', operationId: 'o-12345678' }];
-  const failed = kind.startsWith('giveS3') ? ['backup', 'list'] : ['host', 'change', 'db1', '--port', '22'];
+  const remedies = [
+    { kind, revision: 7 },
+    { kind, ...named, revision: 7, authority: 'SHA256:abc', operationId: 'o-12345678' },
+  ];
+  const usual = kind.startsWith('giveS3') ? ['backup', 'list'] : ['host', 'change', 'db1', '--port', '22'];
+  const failed = kind === 'restoreRevision' ? ['cluster', 'restore', '--into', 'orders', '--at', '10m'] : usual;
   const hints = hintsFor({ remedies }, failed);
   expect(hints).not.toEqual([]);
   for (const hint of hints) await parse(hint);

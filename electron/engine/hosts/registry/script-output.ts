@@ -6,7 +6,7 @@ export function linesAfter(stdout: string, prefix: string): string[] {
   return stdout.split('\n').flatMap((line) => (line.startsWith(prefix) ? [line.slice(prefix.length)] : []));
 }
 
-/** Of several lines with one key, the last counts. */
+/** If several lines have one key, the last counts. */
 export function parseValues<T>(schema: z.ZodType<T>, stdout: string): z.ZodSafeParseResult<T> {
   const pairs = [...stdout.matchAll(/(?<![^\n])([^=\n]+)=([^\n]*)/g)];
   return schema.safeParse(Object.fromEntries(pairs.map(([, key, value]) => [key, value?.trim()])));
