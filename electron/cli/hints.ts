@@ -46,7 +46,7 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   applyPlan: ({ cluster }) => ['To apply the plan', ['cluster', 'apply', cluster]],
   continueChange: ({ cluster, command }) => [
     'To go on',
-    command ? wordsOf(command, cluster) : ['cluster', 'continue', cluster],
+    command ? wordsOf(command, cluster) : ['cluster', 'status', cluster],
   ],
   abandonChange: ({ cluster }) => ['To give it up', ['cluster', 'abandon', cluster]],
   raiseQuota: ({ cluster }) => ['To raise the quota', ['cluster', 'configure', cluster, '--quota', 'SIZE']],
@@ -168,7 +168,8 @@ function lineOf([lead, command]: Hint, typed?: readonly string[]): string {
 /** One line for each remedy, without repetitions. */
 export function hintsFor({ remedies = [] }: Pick<Failure, 'remedies'>, typed?: readonly string[]): string[] {
   // A running engine of a later release may know more kinds.
-  const known = remedies.filter(({ kind }) => Object.hasOwn(byRemedy, kind));
+  // An action is continued by the command that began it, as its text says.
+  const known = remedies.filter(({ kind, action }) => Object.hasOwn(byRemedy, kind) && action === undefined);
   const lines = known.map((remedy) => {
     const { kind, cluster = NO_CLUSTER, node = 'NODE', host = 'HOST' } = remedy;
     return lineOf(byRemedy[kind]({ ...remedy, cluster, node, host }), typed);

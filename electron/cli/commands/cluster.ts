@@ -1,12 +1,11 @@
 /** The small commands for a whole cluster. */
-import { actionSchema } from '../../contract/actions.ts';
 import { etcdctlCall } from '../../contract/client-call.ts';
 import { consentToRestarts } from '../../contract/consent.ts';
 import { sayWhatOutlivesHosts } from '../../contract/scheduled-backups.ts';
 import { act, stepsIn } from '../act.ts';
 import { command } from '../command.ts';
 import { agree, agreeToRestarts, notePlannedSteps, noteSteps, refuseOtherName } from '../consent.ts';
-import { CommandFailure, note, printResult } from '../context.ts';
+import { note, printResult } from '../context.ts';
 import { findCluster, storedCluster } from '../find.ts';
 import { finish, printOutcome } from '../follow.ts';
 import { observedCluster } from '../observed.ts';
@@ -68,21 +67,6 @@ export const clusterCommands = [
       const operation = await client.operations.stop(running);
       const end = operation.state === 'succeeded' ? 'had already succeeded' : 'was stopped. Completed steps are kept';
       printResult(given, { operation }, () => `"${operation.title}" ${end}.`);
-    },
-  }),
-  command('cluster continue <cluster>', {
-    about: 'continue an interrupted action, or name the command that continues another change',
-    options: yesOption,
-    async run(given, client) {
-      const { name, change } = await observedCluster(client, given.cluster);
-      const action = actionSchema.safeParse(change?.remedies?.[0]?.action).data;
-      if (action) return printOutcome(given, await act(client, action, given));
-      throw new CommandFailure({
-        kind: 'refused',
-        message: `${name} has no interrupted action.`,
-        nextStep: change?.text ?? 'Nothing is left to do.',
-        remedies: change?.remedies,
-      });
     },
   }),
   command('cluster abandon <cluster>', {

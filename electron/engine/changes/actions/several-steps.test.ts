@@ -5,6 +5,7 @@ import type { Action } from '../../../contract/actions.ts';
 import { nodeIdOf, observedExample } from '../../monitoring/status/observed-example.ts';
 import { unfinishedOf } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';
+import { unfinishedChangesOf } from '../../state/store/unfinished-change.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import type { Outcome, RunnerContext } from '../runner/change.ts';
 import { presentFacts } from '../runner/consent.ts';
@@ -128,8 +129,10 @@ it('an interrupted action begins anew after another operation', async () => {
   expect((await act(restart)).outcome).toBe('One. Two. Three.');
 });
 
-it('an interrupted action begins anew after an hour', async () => {
-  const { act } = await interrupted(3_600_000);
+it('an interrupted action is forgotten and begins anew after an hour', async () => {
+  const { act, parts, nodes } = await interrupted(3_600_000);
+  expect(unfinishedChangesOf(parts.store, clusterId, nodes.nowUnixMs - 1)).toHaveLength(1);
+  expect(unfinishedChangesOf(parts.store, clusterId, nodes.nowUnixMs)).toEqual([]);
   expect((await act(restart)).outcome).toBe('One. Two. Three.');
 });
 

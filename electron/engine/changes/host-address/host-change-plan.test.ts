@@ -87,7 +87,11 @@ it('refuses a login that fails, and offers to trust only an unknown key', () => 
 it('restarts no node beside an unfinished recovery', () => {
   const beginnings = [{ kind: 'recover', hasServed: false, beganAtUnixMs: 1 }];
   const cluster = { ...carried(3).cluster, lifecycle: 'incomplete', beginnings } as CarriedCluster['cluster'];
-  expect(judgeHostChange(factsOf(carried(3, { cluster })))).toMatchObject({ refusals: [], restartsNodes: false });
+  const status = { ...carried(3).status, cluster };
+  expect(judgeHostChange(factsOf(carried(3, { cluster, status })))).toMatchObject({
+    refusals: [],
+    restartsNodes: false,
+  });
 });
 
 it('warns of nodes that stay stopped and of the new address, but not for a new login', () => {

@@ -8,7 +8,7 @@ import type { Failure } from '../../../contract/model.ts';
 import { twinsOf } from '../../hosts/registry/duplicate-host.ts';
 import type { GatheredFacts } from '../../hosts/registry/facts.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
-import { unfinishedGeneration } from '../../monitoring/status/unfinished-order.ts';
+import { reseedInTheWay } from '../../monitoring/status/unfinished.ts';
 import { noAuthorityKey } from '../../state/certificates/cluster-keys.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { type Advice, advice, failureAsAdvice, joined, remediesOf, textOf } from '../../state/failures/pure/advice.ts';
@@ -112,7 +112,7 @@ function refusalsOfLogin({ before, wanted, clusters, login }: HostChangeFacts): 
 export function behindOf({ before, moves }: Move, { cluster, status, hasKey, away }: CarriedCluster): Behind | null {
   const { name } = cluster;
   // A host can be changed beside an unfinished restore or recovery, which may need it at its new address.
-  const unfinished = unfinishedGeneration(cluster);
+  const unfinished = reseedInTheWay(status);
   if (unfinished !== null) return { waits: true, why: joined([`${name} does not follow yet.`, unfinished]) };
   if (!moves && !hasKey) {
     const kept = `The hosts of ${name} keep their record of ${before.name} as it is, so other consoles do not learn of this.`;

@@ -2,7 +2,9 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
+import { observedExample } from '../../monitoring/status/observed-example.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { asFounder, type StoredCluster, type StoredHost } from '../../state/store/records.ts';
 import { FleetStore } from '../../state/store/store.ts';
@@ -79,6 +81,7 @@ const forget = (number: number, confirmName: string | null = `db${number}`) =>
         get: (hostId) => store.getHost(hostId) ?? hostOf(number),
         gather: (hostId) => (answering.has(hostId) ? Promise.resolve() : Promise.reject(new Error('no route to host'))),
       },
+      nodes: { status: (id) => clusterStatusOf({ ...observedExample({ voters: 3 }), cluster: store.cluster(id) }) },
       agents: { detach: () => Promise.resolve() },
       forgetCluster: async (clusterId) => void forgotten.push(clusterId),
     },
@@ -112,6 +115,18 @@ it('forgets one whose node was replaced, and the cluster goes on', async () => {
   await forget(2);
   expect(store.listLeaving(cluster.clusterId)).toEqual([]);
   expect(forgotten).toEqual([]);
+});
+
+it('keeps a former member while the recovery can be abandoned', async () => {
+  putNode(2, true);
+  const order = {
+    command: { kind: 'recover', without: [] },
+    generation: { number: 2, startedAtUnixMs: 0 },
+    fenced: [],
+  };
+  const recovering = { ...cluster, lifecycle: 'incomplete', order } as unknown as StoredCluster;
+  vi.spyOn(store, 'cluster').mockReturnValue(recovering);
+  expect(await failureOf(forget(2))).toMatchObject({ kind: 'unfinishedChange' });
 });
 
 it('forgets a cluster that was being destroyed with the last of its hosts', async () => {

@@ -1,7 +1,8 @@
 /** Forgets a host that will never answer again, with its nodes, if no cluster needs them any longer. */
 import type { Agents } from '../../hosts/agents/agents.ts';
 import { hostInUse, isGivenUp, wayToClean } from '../../hosts/registry/host-in-use.ts';
-import { unfinishedGeneration } from '../../monitoring/status/unfinished-order.ts';
+import type { NodeReader } from '../../monitoring/live/node-port.ts';
+import { reseedInTheWay } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { advice, asNextStep, joined } from '../../state/failures/pure/advice.ts';
 import type { StoredHost, StoredMember } from '../../state/store/records.ts';
@@ -16,6 +17,7 @@ export interface GoneHostParts {
     readonly gather: (hostId: string, signal: AbortSignal) => Promise<unknown>;
   };
   readonly store: FleetStore;
+  readonly nodes: Pick<NodeReader, 'status'>;
   readonly agents: Pick<Agents, 'detach'>;
   /** Called after the cluster's last node was forgotten. */
   readonly forgetCluster: (clusterId: string) => Promise<void>;
@@ -26,13 +28,13 @@ export async function forgetNodesOn(
   parts: GoneHostParts,
   { hostId, confirmName }: { hostId: string; confirmName: string | null },
 ): Promise<void> {
-  const { hosts, store, agents, forgetCluster } = parts;
+  const { hosts, store, nodes, agents, forgetCluster } = parts;
   const host = hosts.get(hostId);
   const members = store.listMembersOnHost(hostId);
   const counted = members.find((member) => !isGivenUp(store, member));
   if (counted !== undefined) throw hostInUse(store, host, counted);
   // Abandoning a recovery makes its former members members again.
-  for (const { clusterId } of members) refuseBeside(unfinishedGeneration(store.cluster(clusterId)));
+  for (const { clusterId } of members) refuseBeside(reseedInTheWay(nodes.status(clusterId)));
   if (confirmName !== host.name)
     throw new FailureError({
       kind: 'notConfirmed',

@@ -1,5 +1,10 @@
 import { expect, it } from 'vitest';
-import { asRecoveryConsent, fromRecoveryConsent, type RecoveryConsent } from '../../../contract/consent.ts';
+import {
+  asRecoveryConsent,
+  fromRecoveryConsent,
+  fromRestoreConsent,
+  type RecoveryConsent,
+} from '../../../contract/consent.ts';
 import { dataChangedSince } from '../runner/data-consent.ts';
 
 const accepted: RecoveryConsent = {
@@ -13,6 +18,14 @@ const accepted: RecoveryConsent = {
 const recoveryChangedSince = (given: RecoveryConsent, now: RecoveryConsent) =>
   dataChangedSince(fromRecoveryConsent('c', given), fromRecoveryConsent('c', now));
 const said = (change: Partial<RecoveryConsent>) => recoveryChangedSince(accepted, { ...accepted, ...change });
+
+it('does not hold for a restore or a change without data, nor theirs for a recovery', () => {
+  const recovery = fromRecoveryConsent('c', accepted);
+  const restore = fromRestoreConsent('c', { generation: 2, source: 'a', nodeIds: [], away: ['db3'], continues: false });
+  for (const other of [restore, { ...recovery, data: undefined }])
+    for (const change of [dataChangedSince(recovery, other), dataChangedSince(other, recovery)])
+      expect(change).toBe('the consent is for another kind of change');
+});
 
 it('comes back from the engine as it was sent', () => {
   const sent = { ...accepted, unused: [2] };

@@ -65,14 +65,14 @@ export const recovery: Change<Order, RecoveryFacts, ProvisioningParts> = {
       : beginningSteps(facts, { survivors, acceptLoss });
     const checkConsent = (work: ClusterWork) => refuseReturned(work, lost);
     const command = { kind: 'recover' as const, without: [...facts.without] };
-    const notAgreed = agreed && refusals.length === 0 ? whatIsNotAgreed(facts, verdict, agreed) : null;
+    const obstacle = facts.missingKey ?? (agreed && refusals.length === 0 && whatIsNotAgreed(facts, verdict, agreed));
     return {
       ...headOf(
         facts.cluster,
         survivors.map(({ member }) => member.nodeId),
       ),
       ...(continues && { title: `Finish the recovery of ${facts.cluster.name}` }),
-      refusals: facts.missingKey ? [facts.missingKey] : notAgreed ? [notAgreed] : refusals,
+      refusals: [...refusals, ...(obstacle ? [obstacle] : [])],
       warnings: facts.missingKey ? [] : warnings,
       resume: { order: { kind: 'continueChange', cluster: facts.cluster.name, command } },
       consent: consentOf(facts, continues),

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { asRestoreConsent, fromRestoreConsent, type RestoreConsent } from '../../../contract/consent.ts';
+import { unfinishedGeneration } from '../../monitoring/status/unfinished-order.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { dataChangedSince } from '../runner/data-consent.ts';
 import { judgeCommand, orderedGeneration, type RestoreCommand, whoKeepsOldData } from './consent.ts';
@@ -22,8 +23,8 @@ function interrupted(command: RestoreCommand | null, hasServed: boolean | null):
 }
 
 function judged(cluster: StoredCluster, command: RestoreCommand): string {
-  const { continues, inTheWay } = judgeCommand(cluster, command);
-  return inTheWay === null ? (continues ? 'continues' : 'begins') : 'refused';
+  const { continues, isAnother } = judgeCommand(cluster, command);
+  return isAnother && unfinishedGeneration(cluster) ? 'refused' : continues ? 'continues' : 'begins';
 }
 
 describe('a restore beside an unfinished one', () => {

@@ -1,25 +1,21 @@
 /** Whether a restore is a new order or continues one, and whether what the operator accepted still holds. Pure. */
 import type { DataConsent } from '../../../contract/consent.ts';
 import { isSameCommand, type ReseedCommand } from '../../../contract/reseed-command.ts';
-import { unfinishedGeneration, unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
-import { type Advice } from '../../state/failures/pure/advice.ts';
+import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { counted } from '../../state/failures/pure/wording.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { dataChangedSince } from '../runner/data-consent.ts';
 
 export type RestoreCommand = Exclude<ReseedCommand, { kind: 'recover' }>;
 
-/** `continues`: only the steps after "Begin the generation" are left. `inTheWay`: another order is unfinished. */
-export function judgeCommand(
-  cluster: StoredCluster,
-  command: RestoreCommand,
-): { continues: boolean; inTheWay: Advice | null } {
+/** `continues`: only the steps after "Begin the generation" are left. `isAnother`: it is not the unfinished order. */
+export function judgeCommand(cluster: StoredCluster, command: RestoreCommand) {
   const unfinished = unfinishedReseed(cluster);
-  if (unfinished === null) return { continues: false, inTheWay: null };
+  if (unfinished === null) return { continues: false, isAnother: false };
   const { stage } = unfinished;
   const isSame = unfinished.command === null ? isAsBegun(cluster, command) : isSameCommand(unfinished.command, command);
-  if (isSame && stage !== 'abandoning') return { continues: stage === 'begun' || stage === 'served', inTheWay: null };
-  return { continues: false, inTheWay: unfinishedGeneration(cluster) };
+  const isAnother = !isSame || stage === 'abandoning';
+  return { continues: !isAnother && (stage === 'begun' || stage === 'served'), isAnother };
 }
 
 /** An earlier release stored no order, only what its generation began with. */

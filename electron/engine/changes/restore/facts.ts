@@ -2,12 +2,8 @@
 
 import type { ClusterKeysView } from '../../../contract/certificates.ts';
 import type { KeyChanges, RestoreInPlace } from '../../../contract/restore.ts';
-import {
-  sayUnfinishedReseed,
-  unfinishedGeneration,
-  unfinishedReseed,
-  waitingForAbandon,
-} from '../../monitoring/status/unfinished-order.ts';
+import { reseedInTheWay } from '../../monitoring/status/unfinished.ts';
+import { sayUnfinishedReseed, unfinishedReseed, waitingForAbandon } from '../../monitoring/status/unfinished-order.ts';
 import type { FailureError } from '../../state/failures/failure.ts';
 import type { Advice } from '../../state/failures/pure/advice.ts';
 import { generationOf, type StoredCluster, type StoredHost, type StoredMember } from '../../state/store/records.ts';
@@ -52,7 +48,7 @@ export interface RestoreFacts {
   /** Why this console's record is out of date. null: it is not, or the run is yet to find that. */
   readonly behind: Advice | null;
   /** The CA key is missing, or another order is unfinished. */
-  readonly inTheWay?: FailureError | null;
+  readonly refusal?: FailureError | null;
 }
 
 const NOT_COMPARED = { keys: null, auth: { now: null, after: null } };
@@ -63,15 +59,16 @@ export async function observeRestore(parts: ClusterContext, order: RestoreOrder)
   const [source, found] = await Promise.all([sourceOf(parts, before, order), circumstancesOf(parts, before)]);
   // The nodes may have been heard meanwhile, and have told that they serve.
   const cluster = parts.store.cluster(order.clusterId);
-  const { continues, inTheWay: other } = judgeCommand(cluster, source.command(order.revisionBump));
+  const { continues, isAnother } = judgeCommand(cluster, source.command(order.revisionBump));
+  const other = isAnother ? reseedInTheWay(parts.nodes.status(cluster.clusterId)) : null;
   const missingKey = await refusalBy(parts.keysOf(cluster.clusterId).refuseWithoutKey(cluster.name));
-  const inTheWay = missingKey ?? (other === null ? halfAbandoned(parts, cluster, found.away) : unfinishedChange(other));
+  const refusal = missingKey ?? (other === null ? halfAbandoned(parts, cluster, found.away) : unfinishedChange(other));
   const [compared, behind] =
-    order.isPreview && inTheWay === null
+    order.isPreview && refusal === null
       ? await Promise.all([continues ? NOT_COMPARED : compare(parts, cluster, source), whyBehind(parts, cluster)])
       : [NOT_COMPARED, null];
   const releaseVersion = parts.resources.nodeBundleVersion;
-  return { ...found, ...compared, cluster, generation: generationOf(before), source, behind, inTheWay, releaseVersion };
+  return { ...found, ...compared, cluster, generation: generationOf(before), source, behind, refusal, releaseVersion };
 }
 
 /** Hosts that do not answer are left out anyway. */
@@ -91,10 +88,10 @@ async function sourceOf(parts: ClusterContext, cluster: StoredCluster, { source 
 }
 
 /** An engine that has just started must first hear the nodes, which may have served since it was killed. */
-async function stillUnfinished({ store, nodes }: ClusterContext, cluster: StoredCluster): Promise<Advice | null> {
-  if (unfinishedGeneration(cluster) !== null)
-    await awaitReports(nodes, cluster, ({ members }) => members.every(({ fresh }) => fresh));
-  return unfinishedGeneration(store.cluster(cluster.clusterId));
+async function stillUnfinished({ nodes }: ClusterContext, cluster: StoredCluster): Promise<Advice | null> {
+  const inTheWay = () => reseedInTheWay(nodes.status(cluster.clusterId));
+  if (inTheWay() !== null) await awaitReports(nodes, cluster, ({ members }) => members.every(({ fresh }) => fresh));
+  return inTheWay();
 }
 
 async function circumstancesOf({ store, hosts, dates, clock, port }: ClusterContext, cluster: StoredCluster) {

@@ -51,7 +51,7 @@ export const restore: Change<RestoreOrder, RestoreFacts, ProvisioningParts> = {
       title: source.title,
       cluster,
       refusals: [
-        ...(facts.inTheWay ? [facts.inTheWay] : refusalsOf(facts)),
+        ...(facts.refusal ? [facts.refusal] : refusalsOf(facts)),
         ...(change === null ? [] : [outdated('restore', cluster.name, change)]),
       ],
       warnings: warningsOf(facts),

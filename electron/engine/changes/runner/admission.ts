@@ -53,7 +53,8 @@ export async function observeAndPlan(parts: Looking<RunnerContext>, { change, re
 export function withConflicts(parts: Looking<RunnerContext>, plan: AnyOutline, { change, request }: Job): AnyOutline {
   const { cluster, refusals = [] } = plan;
   const running = conflictOf(parts.operations, { ...plan, askedBy: request.askedBy });
-  const isJudged = plan.unfinished || cluster === null || parts.store.getCluster(cluster.clusterId) === null;
+  // A change that still runs is stored like an unfinished one.
+  const isJudged = running || plan.unfinished || cluster === null || !parts.store.getCluster(cluster.clusterId);
   const unfinished = isJudged ? null : orderInTheWay(parts.nodes.status(cluster.clusterId), plan.kind);
   const conflicts = change.conflictsAsRefused
     ? [running && sayRunning(running), unfinished]
@@ -101,6 +102,7 @@ export function admit(parts: RunnerContext, plan: AnyOutline, accepted: Accepted
       nextStep: `Type ${confirms.name} to confirm.`,
     });
   plan.admit?.(parts);
+  // A consent to data says nothing of which nodes serve. The steps of a restore or recovery check it themselves.
   if (given !== undefined || acceptOutage === undefined) return given?.data ? undefined : given;
   return { ...consentOf(status(), { outage: acceptOutage }), serving: consent?.serving ?? [] };
 }

@@ -31,7 +31,7 @@ export interface Change<Order, Facts, Context extends RunnerContext, Cluster = S
   plan(order: Order, facts: Facts): Plan<Context, Cluster>;
   /** The call returns at once, and the change is planned within its operation, which its refusals then end. */
   readonly planLater?: {
-    /** What the call is admitted by, with the steps that come before `observe`. Contacts no host. */
+    /** What the call is admitted by, with the steps that come before `observe`. The call waits for it. */
     outline(parts: Looking<Context>, order: Order): Outline<Context, Cluster> | Promise<Outline<Context, Cluster>>;
     /** The operation's row for reading the facts. */
     readonly row?: { readonly step: string; detail(facts: Facts): string };
@@ -57,7 +57,7 @@ export interface Plan<Context extends RunnerContext, Cluster = StoredCluster> {
   readonly nodeId?: string | null;
   /** What differs in the audit log and on the hosts. `plan` is the hash of the approved plan. */
   readonly audit?: { readonly kind?: string; readonly title?: string; readonly plan?: string | null };
-  /** Previews show them all. The call fails with the first if that is a FailureError, and otherwise as `refused`. */
+  /** The call fails with the first if that is a FailureError, and otherwise with all of them as `refused`. */
   readonly refusals?: readonly (Advice | FailureError)[];
   readonly warnings?: readonly Advice[];
   /** What the operator accepts with this plan. The call fails if that is worse than the consent that came with it. */

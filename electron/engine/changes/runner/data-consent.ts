@@ -9,7 +9,8 @@ export function dataChangedSince(
   hostOf: (away: string) => string = String,
 ): string | null {
   const [{ data: was }, { data: now }] = [given, found];
-  if (!was || !now) return null;
+  if (!was && !now) return null;
+  if (!was || !now || !was.kept !== !now.kept) return 'the consent is for another kind of change';
   const back = was.away.find((one) => !now.away.includes(one));
   const gone = now.away.find((one) => !was.away.includes(one));
   if (was.kept && back !== undefined) return `${hostOf(back)} answers again`;

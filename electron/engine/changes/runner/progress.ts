@@ -59,7 +59,7 @@ export function trackProgress({ parts: { store, clock }, consent: given }: AnyWo
     put();
   };
   const fail = (error: unknown) => {
-    // Nothing else tells of such a change, so one that was refused at its first step is not unfinished.
+    // With nothing done there is nothing to skip. A node that the failed step has left down shows in the status.
     if (skipsDone && isStored && done.length === 0 && !isAbort(error)) putChange(store, plan, null);
     throw error;
   };

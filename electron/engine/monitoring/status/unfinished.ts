@@ -107,6 +107,10 @@ export function orderInTheWay(status: ClusterStatus, kind?: Operation['kind']): 
   return unfinishedOf(status).find(isInTheWay)?.advice ?? null;
 }
 
+/** Like `orderInTheWay`, for changes that a destruction does not refuse, or that judge it themselves. */
+export const reseedInTheWay = (status: ClusterStatus): Advice | null =>
+  status.cluster.lifecycle === 'destroying' ? null : orderInTheWay(status);
+
 function sayBehind(status: ClusterStatus): Advice[] {
   const later = underLaterAuthority(status.members, status.keys);
   if (later === undefined) return sayLaterGeneration(status);
@@ -196,19 +200,19 @@ function apply(status: ClusterStatus): Unfinished[] {
 }
 
 function steps(status: ClusterStatus): Unfinished[] {
-  return (status.storedChanges ?? [])
-    .filter(({ skipsDone }) => skipsDone)
-    .map((stored) => ({
-      kind: 'steps',
-      clause: 'the last change did not finish',
-      advice: advice(
-        `“${stored.title}” did not finish. Run it again to continue, or abandon it.`,
-        ...(stored.order ? [stored.order] : []),
-        abandon(status),
-      ),
-      stored,
-      ifAbandoned: `The rest of “${stored.title}” is given up. What it has done stays.`,
-    }));
+  const { cluster, members, storedChanges = [] } = status;
+  const isPending = cluster.lastApplied !== undefined || members.some(({ service }) => service?.state === 'stopped');
+  const goOn = ({ kind, order }: UnfinishedChange): [string, ...Remedy[]] =>
+    kind === 'clusterRestart' && isPending
+      ? ['A stopped node or new settings hold it up. Apply the plan', { kind: 'applyPlan', cluster: cluster.name }]
+      : ['Run it again to continue', ...(order ? [order] : [])];
+  const clause = 'the last change did not finish';
+  return storedChanges.flatMap((stored): Unfinished[] => {
+    const [text, ...ways] = goOn(stored);
+    const said = advice(`“${stored.title}” did not finish. ${text}, or abandon it.`, ...ways, abandon(status));
+    const ifAbandoned = `The rest of “${stored.title}” is given up. What it has done stays.`;
+    return stored.skipsDone ? [{ kind: 'steps', clause, advice: said, stored, ifAbandoned }] : [];
+  });
 }
 
 function settings(status: ClusterStatus): Unfinished[] {

@@ -5,7 +5,7 @@ import type { FleetStore } from './store.ts';
 const STEPS_COUNT_FOR_MS = 3_600_000;
 const RECENT_OPERATIONS = 200;
 
-/** Finished steps count for an hour, and only until another operation on the cluster, which may have undone them. */
+/** Finished steps count for an hour, and until another operation on the cluster. A `skipsDone` change ends with them. */
 export function unfinishedChangesOf(store: FleetStore, clusterId: string, nowUnixMs: number): UnfinishedChange[] {
   const isUntouched = ({ title, atUnixMs }: UnfinishedChange) =>
     nowUnixMs - atUnixMs < STEPS_COUNT_FOR_MS &&
@@ -15,5 +15,5 @@ export function unfinishedChangesOf(store: FleetStore, clusterId: string, nowUni
       .every((one) => one.title === title && one.state !== 'succeeded');
   return store
     .listUnfinishedChanges(clusterId)
-    .map((one) => (one.done.length === 0 || isUntouched(one) ? one : { ...one, done: [] }));
+    .flatMap((one) => (isUntouched(one) ? [one] : one.skipsDone ? [] : [{ ...one, done: [] }]));
 }

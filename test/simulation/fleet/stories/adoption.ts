@@ -153,6 +153,9 @@ describe('a second console', () => {
       await expectNothingToApply(bob);
       const { steps } = await bob.done(bob.restart());
       expect(steps.find(({ step }) => step === 'Record')).toMatchObject({ state: 'skipped' });
+      const recovery = await bob.calls.recoveries.preview({ clusterId, without: [] });
+      expect(recovery).not.toHaveProperty('failure');
+      expect(recovery.refusals).toEqual([expect.not.stringContaining('key'), saying('key')]);
       const failure = await bob.failure(clusters.resume({ clusterId }));
       expect(failure).toMatchObject({ kind: 'noAuthorityKey' });
       expect(printed(failure)).toContain('synod cluster export-keys');

@@ -44,12 +44,31 @@ describe('what is unfinished', () => {
     await ann.killedAt('Catch up', ann.restart());
     const restarted = pids().filter((pid) => !before.includes(pid));
     expect(restarted).toHaveLength(1);
-    expect((await ann.view()).change?.remedies).toMatchObject([{ kind: 'restartCluster' }, { kind: 'abandonChange' }]);
+    const { change } = await ann.view(({ quorum }) => quorum.working === 3);
+    expect(change?.remedies).toMatchObject([{ kind: 'restartCluster' }, { kind: 'abandonChange' }]);
     const { runs } = await ann.calls.plans.steps({ kind: 'restart', clusterId: ann.clusterId });
     expect(runs.at(-1)).toMatch(/^restart node-\d and node-\d one after/);
-    await ann.done(ann.restart());
+    expect((await ann.done(ann.restart())).outcome).toMatch(/It skipped node-\d, which/);
     expect(pids().filter((pid) => [...before, ...restarted].includes(pid))).toEqual(restarted);
     await ann.whole();
+  });
+
+  story('does not advise a rolling restart that new settings would refuse', async (ann) => {
+    await ann.killedAt('Catch up', ann.restart());
+    await configure(ann, { maxTxnOps: 300 });
+    const { change } = await ann.view(({ quorum }) => quorum.working === 3);
+    expect(change?.remedies).toMatchObject([{ kind: 'applyPlan' }, { kind: 'abandonChange' }]);
+    await ann.done(ann.apply());
+    expect((await ann.whole()).unfinished).toEqual([]);
+  });
+
+  story('is not a destruction that still runs', async (ann) => {
+    const { clusterId, calls } = ann;
+    const begun = ann.destroy();
+    await ann.view(({ lifecycle }) => lifecycle === 'destroying');
+    const { refusals } = await calls.plans.steps({ kind: 'restart', clusterId });
+    expect(String(refusals)).not.toContain('Destroy it again');
+    await ann.done(begun);
   });
 
   story('forgets a rolling restart that is abandoned, or was refused', async (ann) => {

@@ -105,7 +105,7 @@ export const startNodes: RolloutStep = {
     }),
 };
 
-/** `done`: ids of the nodes that an interrupted run has restarted. */
+/** `done`: ids of the nodes that an interrupted run has restarted, and that work. */
 export const restartNodes = (done: readonly string[]): RolloutStep => ({
   title: 'Restart the nodes one by one',
   risk: 'stopsVoter',
@@ -122,19 +122,15 @@ export const awaitCertificates: RolloutStep = {
   title: 'Wait until the nodes that were not restarted have read their new certificates',
   risk: 'none',
   async run(rollout) {
-    const {
-      parts,
-      cluster: { clusterId },
-      hosts,
-      run: { signal },
-    } = rollout;
+    const { parts, cluster, hosts, run } = rollout;
+    const wait = { clusterId: cluster.clusterId, timeoutMs: limitMs.start, signal: run.signal };
     const renewed = hosts.filter(
       (one) =>
         !one.mustStart &&
         !one.mustRestart &&
         one.looked.steps.some(({ resource }) => resource.phase === 'Certificates'),
     );
-    await followWork(parts.nodes, { clusterId, timeoutMs: limitMs.start, signal }, (status) => {
+    await followWork(parts.nodes, wait, (status) => {
       rollout.behind = renewed.filter(({ desired: { member, keys } }) => {
         const { sample, service } = memberOf(status, member.nodeId);
         if (sample === null) return service === null || service.state === 'running';

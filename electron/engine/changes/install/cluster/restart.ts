@@ -3,7 +3,7 @@
 import { listed } from '../../../../../cluster-node/contract/wording.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { counted } from '../../../state/failures/pure/wording.ts';
-import type { StoredCluster } from '../../../state/store/records.ts';
+import type { StoredCluster, StoredMember } from '../../../state/store/records.ts';
 import type { Change } from '../../runner/change.ts';
 import { memberOf } from '../../runner/follow.ts';
 import { checkHosts, notRestarted, reportHostsAway } from './hosts-away.ts';
@@ -14,14 +14,14 @@ import { onAllHosts, type ProvisioningParts, type RolloutStep, rowsOn } from './
 interface Facts {
   readonly cluster: StoredCluster;
   readonly nodes: readonly NodeOnHost[];
-  /** Ids of the nodes that an interrupted run has restarted. */
-  readonly done: readonly string[];
+  /** The nodes that an interrupted run has restarted, and that work now. */
+  readonly skipped: readonly StoredMember[];
   /** As far as the status tells. The hosts are asked before the first restart. */
   readonly pending: readonly Pending[];
 }
 
 interface Pending extends NodeOnHost {
-  readonly isOnlyStopped: boolean;
+  readonly needsOnlyStart: boolean;
 }
 
 export const restart: Change<{ clusterId: string }, Facts, ProvisioningParts> = {
@@ -30,19 +30,16 @@ export const restart: Change<{ clusterId: string }, Facts, ProvisioningParts> = 
   observe(parts, { clusterId }) {
     const { cluster, nodes } = observeNodes(parts, clusterId);
     const status = parts.nodes.status(clusterId);
-    const isOnlyStopped = cluster.lastApplied === undefined || cluster.lifecycle !== 'provisioned';
+    const hasNewSettings = cluster.lastApplied !== undefined && cluster.lifecycle === 'provisioned';
     const pending = nodes
-      .filter(({ member }) => !isOnlyStopped || memberOf(status, member.nodeId).service?.state === 'stopped')
-      .map((node) => ({ ...node, isOnlyStopped }));
-    return {
-      cluster,
-      nodes,
-      pending,
-      done: status.storedChanges?.find(({ kind }) => kind === 'clusterRestart')?.done ?? [],
-    };
+      .filter(({ member }) => hasNewSettings || memberOf(status, member.nodeId).service?.state === 'stopped')
+      .map((node) => ({ ...node, needsOnlyStart: !hasNewSettings }));
+    const restarted = status.storedChanges?.find(({ kind }) => kind === 'clusterRestart')?.done ?? [];
+    const working = nodes.map(({ member }) => member).filter(({ memberSlot }) => status.working.includes(memberSlot));
+    return { cluster, nodes, pending, skipped: working.filter(({ nodeId }) => restarted.includes(nodeId)) };
   },
-  plan(_, { cluster, nodes, done, pending }) {
-    const left = nodes.filter(({ member }) => !done.includes(member.nodeId));
+  plan(_, { cluster, nodes, skipped, pending }) {
+    const left = nodes.filter(({ member }) => !skipped.includes(member));
     const which = left.length === nodes.length ? 'the nodes' : listed(left.map(({ member }) => member.name));
     const hostsOf = (some: Facts['nodes']) => some.map(({ host }) => host);
     return {
@@ -53,14 +50,17 @@ export const restart: Change<{ clusterId: string }, Facts, ProvisioningParts> = 
         { ...checkHosts('majority'), rows: rowsOn(hostsOf(nodes), 'Connect', 'Check host') },
         { ...refusePending, says: 'check that the nodes run, and that no host has pending changes' },
         {
-          ...restartNodes(done),
+          ...restartNodes(skipped.map(({ nodeId }) => nodeId)),
           says: `restart ${which} one after the other, the leader last, and wait until each has caught up`,
           isDone: left.length === 0,
           rows: rowsOn(hostsOf(left), 'Restart node', 'Catch up'),
         },
         reportHostsAway(notRestarted),
       ]).steps,
-      outcome: () => `All ${counted(nodes.length, 'node')} of ${cluster.name} were restarted.`,
+      outcome: () =>
+        skipped.length === 0
+          ? `All ${counted(nodes.length, 'node')} of ${cluster.name} were restarted.`
+          : `The restart of ${cluster.name} is finished. It skipped ${listed(skipped.map(({ name }) => name))}, which the interrupted run had restarted.`,
     };
   },
 };
@@ -79,14 +79,14 @@ const refusePending: RolloutStep = {
       .filter(({ looked }) => looked.steps.length > 0)
       .map(({ desired, looked }) => ({
         ...desired,
-        isOnlyStopped: looked.steps.every(({ change }) => change === 'start'),
+        needsOnlyStart: looked.steps.every(({ change }) => change === 'start'),
       }));
     if (pending.length > 0) throw pendingChanges(cluster, pending);
   },
 };
 
 function pendingChanges({ name }: StoredCluster, pending: readonly Pending[]): FailureError {
-  const why = pending.every(({ isOnlyStopped }) => isOnlyStopped)
+  const why = pending.every(({ needsOnlyStart }) => needsOnlyStart)
     ? `${listed(pending.map(({ member }) => member.name))} ${pending.length === 1 ? 'does' : 'do'} not run`
     : `Changes are pending on ${pending.map(({ host }) => host.name).join(', ')}: a restart would change what runs there`;
   return new FailureError({

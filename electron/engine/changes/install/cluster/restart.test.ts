@@ -1,0 +1,23 @@
+import { expect, it } from 'vitest';
+import { type ClusterStatus, clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
+import { nodeIdOf, observedExample } from '../../../monitoring/status/observed-example.ts';
+import { runsOf } from '../../runner/admission.ts';
+import { restart } from './restart.ts';
+import type { ProvisioningParts } from './rollout.ts';
+
+async function continuedWith(working: ClusterStatus['working']) {
+  const storedChanges = [{ kind: 'clusterRestart', done: [nodeIdOf(2), nodeIdOf(3)] }];
+  const status = { ...clusterStatusOf(observedExample({ voters: 3 })), working, storedChanges };
+  const parts = {
+    store: { cluster: () => status.cluster, listMembers: () => status.members },
+    hosts: { get: (hostId: string) => ({ hostId, name: hostId }) },
+    nodes: { status: () => status },
+  } as unknown as ProvisioningParts;
+  const order = { clusterId: status.cluster.clusterId };
+  return runsOf(restart.plan(order, await restart.observe(parts, order))).at(-1);
+}
+
+it('a continued restart skips only the restarted nodes that work', async () => {
+  expect(await continuedWith([1, 2, 3])).toMatch(/^restart node-1 one after/);
+  expect(await continuedWith([1, 2])).toMatch(/^restart node-1 and node-3 one after/);
+});
