@@ -7,6 +7,9 @@ import type { Piece } from './pieces.ts';
 const momentSchema = z.object({ atUnixMs: z.number(), revision: z.number() });
 export type Moment = z.infer<typeof momentSchema>;
 
+/** The first whole second of a period that begins at this moment. An earlier one cannot be restored. */
+export const firstSecondOf = ({ atUnixMs }: Moment) => Math.ceil(atUnixMs / 1000) * 1000;
+
 const periodSchema = z.object({
   clusterId: z.string(),
   generation: z.number(),

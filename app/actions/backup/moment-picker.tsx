@@ -1,5 +1,6 @@
 /** Selects a moment for a restore: its store, the periods that the store has, and a time or a revision. */
 import { History } from 'lucide-react';
+import { firstSecondOf } from '../../../cluster-node/contract/periods.ts';
 import { locationOf } from '../../../cluster-node/contract/backups.ts';
 import type { ScheduledBackups } from '../../../electron/contract/scheduled-backups.ts';
 import { engineNow } from '../../state/clock.ts';
@@ -92,7 +93,7 @@ function Periods({ found, source }: { found: ScheduledBackups; source: MomentSou
             }}
             aside={`${hasSeveral ? `${nameOf(clusterId)} (${clusterId}) · ` : ''}revisions ${formatCount(from.revision)} to ${formatCount(to.revision)}`}
           >
-            {formatMoment(from.atUnixMs)} to{' '}
+            {formatMoment(firstSecondOf(from))} to{' '}
             {formatDate(from.atUnixMs) === formatDate(to.atUnixMs)
               ? formatClock(to.atUnixMs)
               : formatMoment(to.atUnixMs)}

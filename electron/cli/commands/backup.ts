@@ -1,6 +1,6 @@
 /** Backups: those taken by hand, and those that the nodes take by themselves. */
 import { type BackupStore, backupStoreSchema, recipientsSchema } from '../../../cluster-node/contract/backups.ts';
-import type { Moment } from '../../../cluster-node/contract/periods.ts';
+import { firstSecondOf, type Moment } from '../../../cluster-node/contract/periods.ts';
 import { formatBytes } from '../../../cluster-node/contract/wording.ts';
 import type { BackupContent, ListedBackup } from '../../contract/backup.ts';
 import {
@@ -188,7 +188,7 @@ async function findBackups(client: ReadingClient, given: Values<typeof listOptio
 function describePeriods({ backups, periods, gaps }: Awaited<ReturnType<typeof findBackups>>): string[] {
   if (periods.length === 0) return [];
   const nameOf = (id: string) => backups.find(({ clusterId }) => clusterId === id)?.clusterName ?? id;
-  const begin = ({ atUnixMs }: Moment) => showTime(Math.ceil(atUnixMs / 1000) * 1000);
+  const begin = (moment: Moment) => showTime(firstSecondOf(moment));
   const span = (from: Moment, to: Moment) =>
     to.atUnixMs - from.atUnixMs < 1000
       ? `${new Date(from.atUnixMs).toISOString()} to ${new Date(to.atUnixMs).toISOString()}`

@@ -191,7 +191,7 @@ function describe(explanation: Explanation): Lines {
   const { title, figures, timeline } = reportIn(explanation);
   const { reasons, consequences, others, todo } = findingsIn(explanation);
   return paragraphs([
-    timeline.length === 0 ? sentence : title,
+    timeline.length === 0 || explanation.verdict === 'quiet' ? sentence : title,
     ...section('Not known', [...notKnown, ...hintsFor({ remedies })]),
     ...section(
       'Effect',

@@ -183,9 +183,9 @@ async function follow(
   { goOn, wayBack }: { goOn: OtherOptions; wayBack: (spans: Spans) => string | null },
 ): Promise<UndoProgress> {
   const state = { last: null as UndoProgress | null, isStopped: false };
-  const ways = (mayGoOn: boolean) => {
+  const ways = () => {
     const back = wayBack(state.last?.revisions ?? []);
-    return [mayGoOn && `To go on: ${again(goOn)}`, back && `To take back what it has written: ${back}`].filter(Boolean);
+    return [`To go on: ${again(goOn)}`, back && `To take back what it has written: ${back}`].filter(Boolean);
   };
   const stopListening = onFirstInterrupt(() => (state.isStopped = true));
   const stopTelling = keepTelling(() => (state.last === null ? [] : [`  ${state.last.outcome}`]));
@@ -196,11 +196,11 @@ async function follow(
     }
   } catch (error) {
     const failure = failureIn(error);
-    const nextStep = [failure.nextStep, ...ways(failure.kind !== 'noSuchRevision')].join('\n');
+    const nextStep = [failure.nextStep, ...(failure.kind === 'noSuchRevision' ? [] : ways())].join('\n');
     throw new CommandFailure({ ...failure, nextStep });
   } finally {
     stopListening();
     stopTelling();
   }
-  throw new Interrupted({ kind: 'interrupted', message: state.last?.outcome ?? '', nextStep: ways(true).join('\n') });
+  throw new Interrupted({ kind: 'interrupted', message: state.last?.outcome ?? '', nextStep: ways().join('\n') });
 }

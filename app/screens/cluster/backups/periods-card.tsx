@@ -1,5 +1,5 @@
 /** What the store alone can restore, and what a loss of all hosts would cost. */
-import type { Moment, Restorable } from '../../../../cluster-node/contract/periods.ts';
+import { firstSecondOf, type Restorable } from '../../../../cluster-node/contract/periods.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import {
   couldSendLog,
@@ -66,8 +66,8 @@ function Periods({ periods, gaps }: Restorable) {
         className="whitespace-nowrap"
         rows={rows.sort((a, b) => a.from.atUnixMs - b.from.atUnixMs).reverse()}
         columns={{
-          from: ({ from }) => timeOf(from),
-          to: ({ to }) => (to === null ? 'now' : timeOf(to)),
+          from: ({ from, isGap }) => formatMoment(isGap ? from.atUnixMs : firstSecondOf(from)),
+          to: ({ to, isGap }) => (to === null ? 'now' : formatMoment(isGap ? firstSecondOf(to) : to.atUnixMs)),
           'can be restored': ({ text }) => text,
         }}
         classes={{ from: 'tabular-nums', 'can be restored': 'w-full whitespace-normal' }}
@@ -76,5 +76,3 @@ function Periods({ periods, gaps }: Restorable) {
     </div>
   );
 }
-
-const timeOf = ({ atUnixMs }: Moment) => formatMoment(atUnixMs);

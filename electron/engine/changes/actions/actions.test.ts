@@ -107,7 +107,7 @@ describe('while an operation is under way', () => {
   });
 
   it('a rolling restart would undo the stop of a node, and a failover', async () => {
-    const { touches } = restart.plan({ clusterId }, { cluster: storedExample, nodes: [], done: [], pending: [] });
+    const { touches } = restart.plan({ clusterId }, { cluster: storedExample, nodes: [], skipped: [], pending: [] });
     begin('clusterRestart', { clusterId, ...touches });
     expect(await refused(...others.slice(0, 5))).toEqual([true, true, false, true, false]);
   });

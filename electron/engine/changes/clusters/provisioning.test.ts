@@ -210,6 +210,6 @@ describe('a destruction', () => {
 });
 
 it('a restart makes its checks before it stops a node, under the lock of a majority', () => {
-  const { lock, steps } = restart.plan({ clusterId }, { cluster: orders, nodes: [], done: [], pending: [] });
+  const { lock, steps } = restart.plan({ clusterId }, { cluster: orders, nodes: [], skipped: [], pending: [] });
   expect([lock, steps.map(({ risk }) => risk)]).toEqual(['majority', ['none', 'none', 'none', 'stopsVoter', 'none']]);
 });

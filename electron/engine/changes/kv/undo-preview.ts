@@ -67,6 +67,9 @@ export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoQue
     refusals: [],
     warnings: [
       ...leftAlone(tallies),
+      total === 0 &&
+        tallies.writtenSince.count > 0 &&
+        'To take those keys back, undo their latest change, or undo their prefix to a time.',
       tallies.tooLarge.count > 0 &&
         `To write large keys too, raise the setting “${settingTexts.maxRequestBytes.label}”, apply it, and undo again.`,
       hasUnrecorded && 'Some changes since then have no recorded author, and are not taken back.',

@@ -148,7 +148,8 @@ function causeOf(error: unknown, cluster: string): FailureFacts {
     return {
       kind,
       message: 'Then the history was compacted, and no longer has the earlier values of the rest.',
-      nextStep: 'They are only in backups now.',
+      nextStep:
+        'If the log follows the backups, restore the revision before the change as a new cluster, and copy the keys from there. Otherwise they are only in backups now.',
       remedies: [{ kind: 'readRunbook', runbook: 'keys-deleted' }],
     };
   if (refusal === 'noSpace')

@@ -122,7 +122,7 @@ function clustersMeant(
   if (wanted === undefined && all.length > 0) throw whichCluster(store, all);
   throw new FailureError({
     kind: 'notFound',
-    message: `${store.location} has no backup${wanted === undefined ? '' : ` of ${wanted}`}.${all.length === 0 ? '' : ` It has those of ${sayClusters(all)}.`} Nothing was changed.`,
+    message: `${store.location} has no backup${wanted === undefined ? '' : ` of ${wanted}`}.${all.length === 0 ? ' A backup counts only with its note, the file NAME.json beside it.' : ` It has those of ${sayClusters(all)}.`} Nothing was changed.`,
     nextStep: 'Check the place and the name. A moment can be restored from the first backup on.',
   });
 }

@@ -1,4 +1,5 @@
 /** Says why a moment cannot be restored, and which one can. */
+import { firstSecondOf } from '../../../../../cluster-node/contract/periods.ts';
 import type { RestoreTarget } from '../../../../../cluster-node/contract/replay.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { utcTime } from '../../../state/failures/pure/wording.ts';
@@ -25,7 +26,10 @@ const causes: Readonly<Record<NoRoute['kind'], readonly [cause: string, advice?:
     'The writes of a running cluster arrive within a minute, so it may have had none since.',
   ],
   logMissing: ['a part of the log before it is missing in the store'],
-  newGeneration: ['it lies after the end of one generation, and before the first backup of the next'],
+  newGeneration: [
+    'it lies after all that the store has of one generation, and before the first backup of the next',
+    'If the backups had another store then, give that one. Writes that never reached a store may be in the data that a restore has set aside.',
+  ],
   noLog: ['the store has its backups, but no log', 'The log follows them only while changes are recorded.'],
 };
 
@@ -48,7 +52,8 @@ export function noSuchMoment(wanted: Wanted, { kind, before, after }: NoRoute, f
   const sentences = [
     `${wanted.clusterName} cannot be restored to ${sayTarget(wanted.target)}: ${why}.`,
     before && `The last good moment before it is ${sayMark(before)}.`,
-    after && `The ${before ? 'next' : 'first'} good moment is ${sayMark(after)}.`,
+    after &&
+      `The ${before ? 'next' : 'first'} good moment is ${sayMark({ ...after, atUnixMs: firstSecondOf(after) })}.`,
     'Nothing was changed.',
   ];
   const ways = [

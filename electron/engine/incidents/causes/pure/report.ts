@@ -39,7 +39,7 @@ export function reportOf(facts: IndexedFacts, findings: Findings): Report {
   const otherwise = isOpen ? 'What happened is not fully known' : 'Nothing unusual was recorded';
   const course = period === null ? [] : timelineOf(facts, { ...findings, period }, deletions.length);
   const deleted = deletions.map(
-    (one) => ({ kind: 'event', atUnixMs: one.atUnixMs, text: deletionInWords(one) }) as const,
+    (one) => ({ kind: 'cause', atUnixMs: one.atUnixMs, text: deletionInWords(one) }) as const,
   );
   return {
     title: titleOf(effect, causes) ?? (deletions[0] ? `${deletedKeys(deletions[0])} were deleted` : otherwise),

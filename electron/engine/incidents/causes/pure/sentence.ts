@@ -2,6 +2,7 @@
 import { listed } from '../../../../../cluster-node/contract/wording.ts';
 import type { Period } from '../../../../contract/period.ts';
 import type { Found } from './cause.ts';
+import { deletedKeys, deletionsIn } from './deletions.ts';
 import { type Effect, effectInWords, leadership, leadersIn } from './effect.ts';
 import type { IndexedFacts, NodeFacts } from './facts.ts';
 
@@ -49,6 +50,9 @@ function withoutEffect(facts: IndexedFacts, found: readonly Told[], isOpen: bool
   if (isOpen && isUnrecorded) return `What happened ${when} is not known: no record of that time could be read.`;
   if (isOpen)
     return `What happened ${when} is only partly known; the records ${seen ? `show only that ${seen}` : 'that exist show nothing unusual'}.`;
+  const [deletion] = deletionsIn(facts);
+  if (seen === '' && deletion)
+    return `${deletedKeys(deletion)} were deleted ${when}, while the nodes worked well. The list of changes can undo that.`;
   if (seen === '') return `The records show nothing unusual ${when}.`;
   return `${isUnrecorded ? 'It is unknown whether writes were affected' : 'No node recorded slow or failed writes'}, but ${seen}.`;
 }

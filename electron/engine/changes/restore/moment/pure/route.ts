@@ -145,7 +145,8 @@ function noRoute(target: RestoreTarget, { all, usable }: Record<'all' | 'usable'
       .at(-1) ?? null;
   const after = starts.filter((mark) => compared(mark, target) > 0).sort(inOrder)[0] ?? null;
   const isInGeneration = generationAt(target, all).some(({ generationId }) => generationId === before?.generationId);
-  const hasLater = after !== null || all.pieces.some((piece) => compared(markOfPiece(piece), target) >= 0);
+  const hasLater =
+    target.kind === 'latest' || after !== null || all.pieces.some((piece) => compared(markOfPiece(piece), target) >= 0);
   if (before === null) return { kind: 'beforeFirst', before, after };
   if (all.pieces.length === 0) return { kind: 'noLog', before, after };
   return { kind: isInGeneration ? 'logMissing' : hasLater ? 'newGeneration' : 'afterLast', before, after };
