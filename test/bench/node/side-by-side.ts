@@ -95,7 +95,7 @@ function report(samples: readonly Sample[], { isJson, mostPercent }: { isJson: b
     `  leader's CPU, µs/put   ${told(leaderMicroseconds)}`,
     `  all nodes' CPU, µs/put ${told(allMicroseconds)}`,
   ]);
-  const verdict = `Today's nodes take ${costPercent} % fewer puts; the limit is ${mostPercent} %.`;
+  const verdict = `Today's nodes take ${Math.abs(costPercent)} % ${costPercent < 0 ? 'more' : 'fewer'} puts; the limit is ${mostPercent} % fewer.`;
   process.stdout.write(`${isJson ? JSON.stringify({ costPercent, rows }) : [...lines, verdict].join('\n')}\n`);
   if (!(costPercent < mostPercent)) process.exitCode = 1;
 }
