@@ -240,7 +240,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
   });
 
   it('backs up into a folder of this computer, and restores that in place and into a new cluster', async () => {
-    await here.page.getByRole('link', { name: 'Backups' }).click();
+    await here.page.getByRole('link', { name: 'Backups and alerts' }).click();
     await here.button('How often…').click();
     expect(await here.dialog.getByRole('textbox').inputValue()).toBe('6h');
     await here.closeDialog();
