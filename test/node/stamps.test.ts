@@ -83,7 +83,7 @@ it('all nodes know who wrote and when, beside a leader whose clock is a day ahea
   // A write waits at the wrong clock, which knows no other yet.
   wrong.start();
   const lone = await connect(wrong);
-  await until('the lone node to answer', () => lone.get('k', { serializable: true }));
+  await until('the lone node to answer', () => lone.get('k', { serializable: true }).then(() => true));
   const patient = await clientOf(cluster, wrong, CONSOLE_USER);
   const early = until('a leader', () => patient.must('kv/put', { key: base64('k') }));
   for (const node of cluster.nodes.slice(1)) node.start();
