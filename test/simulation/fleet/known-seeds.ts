@@ -8,7 +8,7 @@ export const KNOWN_SEEDS: Readonly<Record<string, readonly [seed: number, broken
   consentUnchecked: [77, 'no outage without consent'],
   disksOverlooked: [3, 'acknowledged writes are kept'],
   emptiedHostsSeededAgain: [255, 'acknowledged writes are kept'],
-  leasesOutliveRestore: [51, 'one holder of the lock'],
+  leasesOutliveRestore: [4, 'one holder of the lock'],
   lossDatedTooLate: [3, 'acknowledged writes are kept'],
   outageCalledUnknown: [157, 'the verdict is what clients see'],
   progressIgnored: [8, 'no command fails for slowness'],
