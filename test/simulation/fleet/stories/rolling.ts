@@ -27,7 +27,7 @@ describe('changing a cluster that serves', () => {
       expect(stopped).toMatchObject({ state: 'unknown', failure: { kind: 'aborted' } });
       expect(turnsOf(stopped).length).toBeLessThan(3);
       // A node that was still catching up counts as restarted, once it works.
-      await ann.whole();
+      await ann.view(({ quorum }) => quorum.working === 3);
       const restarted = stopped.steps.filter((row) => row.step === 'Restart node' && row.endedAtUnixMs !== null);
       expect(turnsOf(await ann.done(ann.restart()))).toHaveLength(3 - restarted.length);
       expect(turnsOf(await ann.done(ann.restart()))).toHaveLength(3);
