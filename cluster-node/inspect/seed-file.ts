@@ -12,15 +12,19 @@ export async function writeSeedFile(view: MachineSnapshot, path: string): Promis
   const encoder = new SnapshotEncoder({ clusterId: '', slot, configuration: new Uint8Array(0) });
   const hash = createHash('sha256');
   const file = await open(path, 'w', 0o600);
-  const write = (bytes: Buffer) => {
+  // One block goes to the disk while the next is encoded. The encoder reuses its memory, so that block is a copy.
+  let writing = Promise.resolve();
+  const write = async (bytes: Buffer) => {
+    await writing;
+    writing = file.writeFile(Buffer.from(bytes));
     hash.update(bytes);
-    return file.writeFile(bytes);
   };
   try {
     await write(encoder.start());
     for (const chunk of view.chunks()) for (const block of encoder.add(chunk)) await write(block);
     const { bytes, info } = encoder.finish();
     await write(bytes);
+    await writing;
     await file.sync();
     return { slot, sha256: hash.digest('hex'), bytes: info.fileBytes };
   } finally {

@@ -14,7 +14,7 @@ export type KeyText = string;
 const MAX_BLOCK_KEYS = 512;
 /** A position is the index of a block, followed by this many bits for a place from 0 to MAX_BLOCK_KEYS. */
 const PLACE_BITS = 10;
-const HINT_BITS = 16;
+const HINT_BITS = 18;
 /** Only the end of a long key is hashed, because keys tend to begin alike. */
 const HASHED_BYTES = 32;
 
