@@ -14,7 +14,14 @@ import type { ApplyContext } from '../install/host/context.ts';
 import type { LockFence } from '../install/host/lock-fence.ts';
 import type { ClaimPlace, ClaimRequest, Lock } from '../runner/change.ts';
 import { askHost, type MemberHost } from './ask-host.ts';
-import { claimedSequence, digestOf, type RecordedOperation, recordOf, signRecord } from './cluster-record.ts';
+import {
+  claimedSequence,
+  claimsStamps,
+  digestOf,
+  type RecordedOperation,
+  recordOf,
+  signRecord,
+} from './cluster-record.ts';
 import { type Judging, refuseOthersRecords, type SeenOn } from './judge.ts';
 import { keepKnownRecord, knownRecord } from './known-records.ts';
 import { askedHostsOf, hostsOf, judgingOf, lookAtRecord, seenIn } from './look-at-record.ts';
@@ -35,6 +42,7 @@ export class Claim implements Lock {
   /** A larger operation releases the lock. */
   readonly #isPart: boolean;
   #leastSequence = 0;
+  #hasStamps = false;
   #state: 'free' | 'taken' | 'recorded' = 'free';
 
   constructor(parts: ApplyContext, request: ClaimRequest, at: ClaimPlace) {
@@ -136,6 +144,7 @@ export class Claim implements Lock {
     refuseOthersRecords(said, await this.#judging());
     const numbers = said.map(({ kept }) => claimedSequence(kept.recordText ?? '') ?? 0);
     this.#leastSequence = Math.max(this.#leastSequence, ...numbers);
+    this.#hasStamps ||= said.some(({ kept }) => claimsStamps(kept.recordText ?? ''));
   }
 
   #noMajority(all: number, held: number, unreached: readonly string[]): FailureError {
@@ -213,7 +222,8 @@ export class Claim implements Lock {
     const sequence = Math.max(knownRecord(store, clusterId)?.sequence ?? 0, first, this.#leastSequence) + 1;
     const order = result === 'succeeded' && this.#request.endsOrder ? undefined : cluster.order;
     const lastOperation = this.#operation(result, outcome);
-    const record = recordOf({ cluster: { ...cluster, order }, members, issuer, sequence, lastOperation });
+    const hasStamps = this.#hasStamps;
+    const record = recordOf({ cluster: { ...cluster, order }, members, issuer, sequence, lastOperation, hasStamps });
     const text = signRecord(record, pair);
     // Uses up the number even if writing fails, so that two records of a console never have the same one.
     keepKnownRecord(store, clusterId, { sequence, digest: digestOf(text) });

@@ -44,7 +44,7 @@ const recordedHostSchema = hostAddressSchema.omit({ auth: true });
 export const clusterRecordSchema = z.object({
   /**
    * 2: it has fields that earlier releases would drop when they write it again. They refuse it instead.
-   * 3: the cluster records changes, so a console of 0.3.0 must not install its nodes.
+   * 3: the cluster records changes or has done so, so a console of 0.3.0 must not install its nodes.
    */
   formatVersion: z.literal([1, 2, 3]),
   /** Increases with each write by any console. */
@@ -74,6 +74,7 @@ const signatureSchema = z.object({
   value: z.string(),
 });
 const signedSchema = z.object({ signature: signatureSchema });
+const stampedSchema = z.object({ formatVersion: z.literal(3) });
 const numberedSchema = clusterRecordSchema.pick({ sequence: true });
 const objectSchema = z.record(z.string(), z.unknown());
 
@@ -83,12 +84,14 @@ export interface RecordParts {
   readonly issuer?: readonly string[] | undefined;
   readonly sequence: number;
   readonly lastOperation: RecordedOperation;
+  /** An earlier record said that changes are recorded. The nodes keep those stamps after the setting is turned off. */
+  readonly hasStamps: boolean;
 }
 
-export function recordOf({ cluster, members, issuer, sequence, lastOperation }: RecordParts): ClusterRecord {
+export function recordOf({ cluster, members, issuer, sequence, lastOperation, hasStamps }: RecordParts): ClusterRecord {
   // Removes fields that are not in the schema.
   return clusterRecordSchema.parse({
-    formatVersion: cluster.settings?.recordChanges ? 3 : hasLaterFields({ cluster, members }) ? 2 : 1,
+    formatVersion: hasStamps || cluster.settings?.recordChanges ? 3 : hasLaterFields({ cluster, members }) ? 2 : 1,
     sequence,
     cluster,
     members: members.map(({ member, host }) => ({ ...member, host })),
@@ -154,6 +157,11 @@ export function verifyRecord(text: string, authorities: readonly string[]): Sign
 /** The number in a record, without verifying it. null: none. */
 export function claimedSequence(text: string): number | null {
   return jsonAs(numberedSchema, text)?.sequence ?? null;
+}
+
+/** Whether a record says that the nodes may hold stamps, without verifying it. */
+export function claimsStamps(text: string): boolean {
+  return jsonAs(stampedSchema, text) !== null;
 }
 
 /** The authority that the file claims as its signer, unverified. null: none. */
