@@ -57,6 +57,12 @@ it('says where backups go, and what is missing until one is taken', () => {
   expect(outcomeOf({}, { lastApplied })).toContain('until you apply');
 });
 
+it('says that a store which is given up keeps what it has', () => {
+  for (const change of [folder('/mnt/b'), { store: null }])
+    expect(outcomeOf(change)).toContain(`What was sent to ${store.url} stays there`);
+  expect(outcomeOf({ store })).not.toContain('stays there');
+});
+
 it.for<[boolean, BackupChange, Partial<StoredCluster>]>([
   [true, folder('/mnt'), { ...older, place: 'system' }],
   [false, folder('/mnt'), { ...older, place: 'home' }],

@@ -3,6 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import {
   type BackupStore,
   backupSettingsSchema,
+  locationOf,
   S3_SECRET,
   S3_TOKEN_SECRET,
 } from '../../../../cluster-node/contract/backups.ts';
@@ -38,12 +39,17 @@ export const backupSettings: Change<BackupChange & { clusterId: string }, Facts,
     const isOlder = releaseVersion !== facts.releaseVersion;
     if (isOlder) checkForOlderNodes(facts.cluster, order);
     const missing = settings?.backupEveryMs === undefined ? 'set how often' : "apply the cluster's plan";
+    const storeBefore = facts.present.duties.backups?.store;
+    const left = storeBefore && locationOf(storeBefore);
     return planDuties(facts, {
       title: `Change the backups of ${name}`,
       edit: (present) => withBackups(present, wanted),
       outcome: ({ duties: { backups = {} } }) =>
         [
           `Backups of ${name} are ${describeBackupSettings(backups)}.`,
+          ...(left !== undefined && left !== (backups.store && locationOf(backups.store))
+            ? [`What was sent to ${left} stays there, and is no longer listed or deleted.`]
+            : []),
           ...(lastApplied.settings?.backupEveryMs === undefined ? [`None is taken until you ${missing}.`] : []),
           ...(place === 'system' && wanted.store?.kind === 'folder' && isOlder
             ? ["Apply the cluster's plan now: nodes of an earlier release may be unable to write to that folder."]
