@@ -3,11 +3,11 @@ import {
   type ClusterSettings,
   readSetting,
   type SettingName,
-  settingNames,
   type SettingsChange,
+  settingNames,
   settingTexts,
 } from '../../electron/contract/settings.ts';
-import { TextField } from '../ui/field.tsx';
+import { SelectField, TextField } from '../ui/field.tsx';
 
 /** Texts of the fields that were edited. */
 export type TypedSettings = Readonly<Partial<Record<SettingName, string>>>;
@@ -30,17 +30,22 @@ export function SettingsFields({ names = settingNames, before, typed, onChange }
   return (
     <div className="grid grid-cols-2 gap-3 *:only:col-span-2">
       {names.map((name) => {
-        const { label, meaning, forms, show } = settingTexts[name];
+        const { label, meaning, forms, choices, show } = settingTexts[name];
         const text = typed[name] ?? show(before);
+        const field = {
+          label,
+          value: text,
+          onChange: (event: { target: { value: string } }) => onChange({ ...typed, [name]: event.target.value }),
+        };
+        const options = choices?.map((value) => ({ value, label: value }));
+        if (options) return <SelectField key={name} {...field} hint={meaning} options={options} />;
         const change = readSetting(name, text);
         return (
           <TextField
             key={name}
-            label={label}
+            {...field}
             hint={`${meaning}: ${forms}`}
             problem={typeof change === 'string' ? change : null}
-            value={text}
-            onChange={(event) => onChange({ ...typed, [name]: event.target.value })}
           />
         );
       })}

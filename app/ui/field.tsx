@@ -71,14 +71,15 @@ export function AreaField({ label, hint, problem, className, ...area }: Componen
 
 export function SelectField({
   label,
+  hint,
   options,
   className,
   ...select
-}: ComponentProps<'select'> & { label: string; options: readonly { value: string; label: string }[] }) {
+}: ComponentProps<'select'> & Omit<FieldFrame, 'problem'> & { options: readonly { value: string; label: string }[] }) {
   return (
-    <Framed {...{ label, className }}>
-      {({ id }) => (
-        <select id={id} className={box} {...select}>
+    <Framed {...{ label, hint, className }}>
+      {(ties) => (
+        <select className={box} {...ties} {...select}>
           {options.map((option) => (
             <option key={option.value} value={option.value}>
               {option.label}

@@ -64,6 +64,8 @@ interface SettingText {
   readonly read: (text: string) => Unreadable | true | number | string | Record<string, unknown> | string[] | null;
   /** Spaces separate its items, like commas. */
   readonly isList?: true;
+  /** All values, if there are only a few. */
+  readonly choices?: readonly string[];
   readonly show: (settings: ClusterSettings) => string;
 }
 
@@ -154,6 +156,7 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
     label: 'Record changes',
     meaning: "keeps each change's time and author, and sends the log to the backups' store",
     forms: 'on or off',
+    choices: ['on', 'off'],
     read: (text) => (['on', 'true', 'yes'].includes(text) ? true : ['off', 'false', 'no'].includes(text) ? null : text),
     show: ({ recordChanges }) => (recordChanges ? 'on' : 'off'),
   },

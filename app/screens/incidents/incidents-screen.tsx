@@ -1,11 +1,11 @@
 /** A cluster's incidents as a table. With a period in the address, the post-mortem of that period. */
 import { keepPreviousData, skipToken, useQuery } from '@tanstack/react-query';
-import { ChevronLeft } from 'lucide-react';
+import { ChevronLeft, History } from 'lucide-react';
 import { useEffect } from 'react';
 import { type ClusterPeriod, concerns } from '../../../electron/contract/incidents.ts';
 import { fleet, useCluster } from '../../live/fleet.ts';
 import { incidents } from '../../live/incidents/incidents.ts';
-import { choiceSettings, fixedChoice } from '../../live/period-choice.ts';
+import { choiceSettings, fixedChoice, formatChoice } from '../../live/period-choice.ts';
 import { changedQuery, formatRoute } from '../../route/route.ts';
 import { currentQuery, goTo, goToQuery, useRoute } from '../../route/router.ts';
 import { calls } from '../../state/calls.ts';
@@ -18,6 +18,7 @@ import { Button } from '../../ui/button.tsx';
 import { CopyButton } from '../../ui/copy-button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { Segmented } from '../../ui/segmented.tsx';
+import { linkToChanges } from '../cluster/data/places.ts';
 import { useSelection } from './address.ts';
 import { ExportButton, OpenBundleButton } from './bundle-buttons.tsx';
 import { DrillButton } from './drill-button.tsx';
@@ -61,6 +62,7 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
         )}
         <div className="ml-auto flex items-center gap-2">
           {period && <CopyButton label="Copy the address of this view" text={location.href} />}
+          {period && <ChangesButton period={period} />}
           {period && <DrillButton period={period} timeZone={zone} />}
           {!period && cluster && <Button onClick={() => goToQuery({ last: '5m' })}>Explain the last minutes</Button>}
           {!period && <OpenBundleButton />}
@@ -80,6 +82,15 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
           <Table clusterId={cluster.value} />
         ))}
     </div>
+  );
+}
+
+function ChangesButton({ period }: { period: ClusterPeriod }) {
+  const address = `${linkToChanges(period.clusterId)}&${formatChoice(fixedChoice(period))}`;
+  return (
+    <Button onClick={() => location.assign(address)}>
+      <History aria-hidden className="size-4" /> Changes of keys
+    </Button>
   );
 }
 

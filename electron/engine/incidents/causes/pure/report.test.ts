@@ -196,6 +196,13 @@ it('names a mass deletion once, at its own time, although the nodes were healthy
   expect(reportIn(explain(facts)).timeline).toEqual([]);
 });
 
+it('puts a mass deletion into the title before a fault that no client has felt', () => {
+  inject({ kind: 'partition' });
+  expect(reportIn(explain(facts)).title).toMatch(/partition/i);
+  deleteKeys(3000, 812);
+  expect(reportIn(explain(facts)).title).toBe('3,000 keys were deleted');
+});
+
 it('keeps the title of an outage, and adds its three largest deletions to the timeline', () => {
   inject({ kind: 'partition' });
   cutOff();

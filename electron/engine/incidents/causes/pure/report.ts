@@ -41,8 +41,9 @@ export function reportOf(facts: IndexedFacts, findings: Findings): Report {
   const deleted = deletions.map(
     (one) => ({ kind: 'cause', atUnixMs: one.atUnixMs, text: deletionInWords(one) }) as const,
   );
+  const [largest] = deletions;
   return {
-    title: titleOf(effect, causes) ?? (deletions[0] ? `${deletedKeys(deletions[0])} were deleted` : otherwise),
+    title: largest && !effect ? `${deletedKeys(largest)} were deleted` : (titleOf(effect, causes) ?? otherwise),
     effect: effect?.text ?? (isOpen || isUnrecorded ? 'Not known' : 'None recorded'),
     cause: capitalized(causes[0] ?? (isOpen ? 'not known' : 'none found')),
     figures: period === null || isUnrecorded ? [] : figuresOf(facts, period),
