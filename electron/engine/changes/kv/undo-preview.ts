@@ -45,7 +45,14 @@ export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoQue
       target.kind === 'revisions'
         ? { spans: target.spans, hasUnrecorded: false }
         : await spansSince(client, target, { prefix: rawOf(asked.prefix), after, seen });
-    refuseFuture(Math.max(seen, spans.at(-1)?.[1] ?? 0), { cluster, now });
+    const last = spans.at(-1)?.[1] ?? 0;
+    refuseFuture(Math.max(seen, last), { cluster, now });
+    if (seen < last)
+      throw new FailureError({
+        kind: 'badInput',
+        message: `A preview at revision ${seen} cannot have shown revision ${last}.`,
+        nextStep: 'Give the revision that the earlier preview named, or none.',
+      });
     const only = onlyRevision(spans);
     const change =
       only === null ? null : await changeAt(client, only, { prefix: rawOf(asked.prefix), serializable: false });

@@ -102,6 +102,13 @@ describe('an undo of one revision', () => {
       await expect(preview(store, one)).rejects.toMatchObject({ failure: { kind: 'noSuchRevision' } });
   });
 
+  it('is refused if its preview is said to be older than the change', async () => {
+    const { store, revision } = await deleted(2);
+    expect((await preview(store, revision, { seen: revision })).plan.total).toBe(2);
+    const early = preview(store, revision, { seen: revision - 1 });
+    await expect(early).rejects.toMatchObject({ failure: { kind: 'badInput' } });
+  });
+
   it('writes the largest values that fit a request, and names the others', async () => {
     const store = await keyHistory({ maxRequestBytes: 2 ** 20 });
     store.grant(-1n);

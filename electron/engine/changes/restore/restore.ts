@@ -2,6 +2,7 @@
  * Restores a cluster in place, from a backup or from data that was set aside. Everything that can fail without harm
  * comes before the nodes are stopped.
  */
+import { keyCount } from '../../../contract/change-list.ts';
 import { asRestoreConsent, consentToData, type DataConsent } from '../../../contract/consent.ts';
 import type { KeyChanges, RestorePreview } from '../../../contract/restore.ts';
 import { counted } from '../../state/failures/pure/wording.ts';
@@ -185,7 +186,8 @@ function refuseOthersLeft({ parts, cluster, hosts, away }: Rollout, accepted: Da
 function sayKeys(keys: KeyChanges | null): string {
   if (keys === null) return 'How many keys would change is unknown: no node answers.';
   const { added, changed, removed, unchanged } = keys;
-  return `${counted(added + changed + removed, 'key')} would change: ${added} added back, ${changed} with another value, ${removed} removed; ${unchanged} unchanged.`;
+  const figure = (count: number) => count.toLocaleString('en-US');
+  return `${keyCount(added + changed + removed)} would change: ${figure(added)} added back, ${figure(changed)} with another value, ${figure(removed)} removed; ${figure(unchanged)} unchanged.`;
 }
 
 function outcomeOf(rollout: Rollout, source: Source): string {

@@ -191,7 +191,7 @@ it('names a mass deletion once, at its own time, although the nodes were healthy
     title: '3,000 keys were deleted',
     timeline: [{ atUnixMs: at(22), text }],
   });
-  expect(explain(facts).sentence).toMatch(/^3,000 keys were deleted from .* can undo that\.$/);
+  expect(explain(facts).sentence).toMatch(/^3,000 keys were deleted at [\d:]+, .* can undo that\.$/);
   facts.fromUnixMs = at(23);
   expect(reportIn(explain(facts)).timeline).toEqual([]);
 });
