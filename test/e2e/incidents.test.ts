@@ -179,6 +179,16 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     expect(screen.complaints).toEqual([]);
   });
 
+  it('leads to the changes of its period', async () => {
+    const { page } = screen!;
+    const address = page.url();
+    const periodIn = (url: string) => /from=[^&]+&to=[^&]+/.exec(decodeURIComponent(url))?.[0];
+    await screen!.button('Changes of keys').click();
+    await screen!.button('Clear the filters').waitFor(PATIENCE);
+    expect(periodIn(page.url())).toBe(periodIn(address));
+    await page.goto(address);
+  });
+
   it('becomes a drill by a button, with an answer for five nodes', async () => {
     const { page } = screen!;
     const address = page.url();

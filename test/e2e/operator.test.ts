@@ -156,18 +156,6 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.page.keyboard.press('Escape');
   });
 
-  it('leads from a post-mortem to the changes of its period', async () => {
-    const periodOf = (url: string) => /from=[^&]+&to=[^&]+/.exec(decodeURIComponent(url))?.[0];
-    await here.tab('Incidents');
-    await here.button('Explain the last minutes').click();
-    await here.at('incident-title').waitFor();
-    const period = periodOf(here.page.url()) ?? 'the period is in the address';
-    await here.button('Changes of keys').click();
-    await here.at('key-changes').waitFor();
-    expect(periodOf(here.page.url())).toBe(period);
-    await here.button('Clear the filters').click();
-  });
-
   it('follows a drill that was saved elsewhere, and keeps what it deletes as a draft', async () => {
     const save = (seconds: number) =>
       first.client.drills.save({ text: `name: mine\nsteps:\n  - wait: ${seconds} s\n`, source: 'it', replace: true });

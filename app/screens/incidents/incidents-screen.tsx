@@ -6,6 +6,7 @@ import { type ClusterPeriod, concerns } from '../../../electron/contract/inciden
 import { fleet, useCluster } from '../../live/fleet.ts';
 import { incidents } from '../../live/incidents/incidents.ts';
 import { choiceSettings, fixedChoice, formatChoice } from '../../live/period-choice.ts';
+import { linkToChanges } from '../../route/data-places.ts';
 import { changedQuery, formatRoute } from '../../route/route.ts';
 import { currentQuery, goTo, goToQuery, useRoute } from '../../route/router.ts';
 import { calls } from '../../state/calls.ts';
@@ -18,7 +19,6 @@ import { Button } from '../../ui/button.tsx';
 import { CopyButton } from '../../ui/copy-button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { Segmented } from '../../ui/segmented.tsx';
-import { linkToChanges } from '../cluster/data/places.ts';
 import { useSelection } from './address.ts';
 import { ExportButton, OpenBundleButton } from './bundle-buttons.tsx';
 import { DrillButton } from './drill-button.tsx';

@@ -2,6 +2,7 @@
 import { Download, Upload } from 'lucide-react';
 import { useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { dataViews, viewIn } from '../../../route/data-places.ts';
 import { goToQuery, useRouteQuery } from '../../../route/router.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Segmented } from '../../../ui/segmented.tsx';
@@ -12,7 +13,6 @@ import { KeysView, type ShownKeys } from './keys-view.tsx';
 import { LeasesView } from './leases/leases-view.tsx';
 import { LocksView } from './leases/locks-view.tsx';
 import { ReadFrom } from './no-majority.tsx';
-import { dataViews, viewIn } from './places.ts';
 import { SizesView } from './sizes-view.tsx';
 
 export function DataTab({ cluster }: { cluster: ClusterView }) {

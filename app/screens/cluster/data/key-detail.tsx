@@ -6,6 +6,7 @@ import type { KeyVersion } from '../../../../cluster-node/contract/inspection.ts
 import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
 import { type KeyValue, MAX_STORED_BYTES } from '../../../../electron/contract/kv.ts';
 import type { ChangedCluster } from '../../../actions/change-dialog.tsx';
+import { linkToLease } from '../../../route/data-places.ts';
 import { calls } from '../../../state/calls.ts';
 import { Busy } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
@@ -13,7 +14,6 @@ import { CopyButton } from '../../../ui/copy-button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { formatCount } from '../../../words/format.ts';
 import { Facts } from './panes.tsx';
-import { linkToLease } from './places.ts';
 import { isLatest, type Reading } from './reading.ts';
 import { ValueView } from './value-view.tsx';
 import { Difference } from './versions/difference.tsx';

@@ -5,6 +5,7 @@ import { type ComponentProps, type ReactNode, useState } from 'react';
 import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
 import type { KeySizes } from '../../../../electron/contract/key-search.ts';
 import { type Columns, type SizeRow, sizeColumns, sizeRows } from '../../../../electron/contract/tables.ts';
+import { linkToKey } from '../../../route/data-places.ts';
 import { calls } from '../../../state/calls.ts';
 import { Busy } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
@@ -16,7 +17,6 @@ import { formatCount, plural } from '../../../words/format.ts';
 import { delimiters } from './folders.ts';
 import { type Source, SourceNotices } from './no-majority.tsx';
 import { Foot, RowName } from './panes.tsx';
-import { linkToKey } from './places.ts';
 
 export function SizesView(source: Source) {
   const { clusterId } = source.cluster;

@@ -9,12 +9,12 @@ import {
   whyText,
 } from '../../../../../electron/contract/change-list.ts';
 import type { Columns } from '../../../../../electron/contract/tables.ts';
+import { linkToKey } from '../../../../route/data-places.ts';
 import { Button } from '../../../../ui/button.tsx';
 import { cn } from '../../../../ui/class-names.ts';
 import { Table } from '../../../../ui/table.tsx';
 import { formatCount } from '../../../../words/format.ts';
 import { RowName } from '../panes.tsx';
-import { linkToKey } from '../places.ts';
 import { timeText } from './filter.ts';
 
 /** One row for each revision. `onUndo` null: nothing can be changed here. */

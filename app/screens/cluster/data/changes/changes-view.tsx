@@ -1,6 +1,6 @@
 /** Who changed which keys and when, newest first, with a way to take each change back. */
 import { useInfiniteQuery, useQuery } from '@tanstack/react-query';
-import { Info, RotateCw, Trash2, Undo2 } from 'lucide-react';
+import { Info, RotateCw } from 'lucide-react';
 import { useState } from 'react';
 import type { ChangeFilter } from '../../../../../cluster-node/contract/key-changes.ts';
 import type { ChangeList } from '../../../../../electron/contract/change-list.ts';
@@ -23,16 +23,17 @@ import { Foot } from '../panes.tsx';
 import { readAgain } from '../read-again.ts';
 import { useSettled } from '../use-settled.ts';
 import { ActivityChart, bucketMsOf } from './activity-chart.tsx';
-import { ChangeSentence, ChangeTable } from './change-table.tsx';
+import { ChangeTable } from './change-table.tsx';
 import { ChangesBar } from './changes-bar.tsx';
 import { filterIn, isFiltered, noFilter, timeText } from './filter.ts';
+import { LargestDeletion } from './largest-deletion.tsx';
 import { UndoDialog } from './undo-dialog.tsx';
 import type { Undoing } from './undo-form.tsx';
 
 const PAGE = 100;
 /** Beyond this many pages, the table would make the window slow. */
 const MOST_PAGES = 10;
-/** A deletion of so many keys is named above the list, where later changes cannot bury it. */
+/** A deletion of so many keys is named above the list. */
 const MANY_KEYS = 10;
 const LEAST_AXIS_MS = 60_000;
 
@@ -77,15 +78,7 @@ export function ChangesView(source: Source) {
         )}
         {list.error === null && <FailureNote failure={activity.error} className="m-3" />}
         {largest && largest.deletes >= MANY_KEYS && (
-          <div className="flex items-center gap-2 border-b border-line px-3.5 py-2" data-testid="largest-deletion">
-            <Trash2 aria-hidden className="size-4 shrink-0 text-bad" />
-            <p className="min-w-0 flex-1">
-              <span className="text-dim">Largest deletion:</span> <ChangeSentence change={largest} />
-            </p>
-            <Button needsEngine size="sm" look="primary" disabled={!undo} onClick={() => undo?.(largest.revision)}>
-              <Undo2 aria-hidden className="size-3.5" /> Undo…
-            </Button>
-          </div>
+          <LargestDeletion {...{ clusterId, prefix }} change={largest} onUndo={undo} />
         )}
         {list.isLoading && <Busy className="p-4">Reading the changes…</Busy>}
         {first !== undefined && (

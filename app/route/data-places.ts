@@ -1,5 +1,5 @@
-/** The views of the tab, and their addresses. */
-import { formatRoute } from '../../../route/route.ts';
+/** The views of the tab Data, and their addresses. */
+import { formatRoute } from './route.ts';
 
 export const dataViews = [
   { value: 'keys', label: 'Keys' },
