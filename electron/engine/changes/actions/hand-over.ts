@@ -22,7 +22,10 @@ import { follow, leaderChangeAfter, memberOf } from '../runner/follow.ts';
 import { staysWithoutQuorum } from '../runner/stop-obstacles.ts';
 
 const TRANSFER_TIMEOUT_MS = 5000;
+/** How often one leader is asked. */
 const MAX_ATTEMPTS = 3;
+/** If a sync takes about an election timeout, a third node often wins the target's election. It is asked in turn. */
+const MAX_LEADERS = 6;
 /** How long to wait for the new leader if leadership has moved by itself. */
 const NEXT_WITHIN_MS = 2000;
 const HAND_OVER = 'Hand over';
@@ -117,7 +120,7 @@ interface Transfer {
 async function transfer(port: NodePort, run: OperationRun, at: Transfer): Promise<boolean> {
   const { clusterId, leader, target } = at;
   let from = leader;
-  for (let attempt = 1; ; attempt += 1) {
+  for (let leaders = 1; ; leaders += 1) {
     const host = hostOf(port.status(clusterId), from);
     const outcome = await askToHandOver(
       port,
@@ -132,7 +135,7 @@ async function transfer(port: NodePort, run: OperationRun, at: Transfer): Promis
     );
     if (now?.leader.memberSlot === target.memberSlot) return true;
     const next = now?.status.members.find((one) => one.memberSlot === now.leader.memberSlot);
-    if (!now || !next || attempt === MAX_ATTEMPTS) throw moved(port, clusterId, from);
+    if (!now || !next || leaders === MAX_LEADERS) throw moved(port, clusterId, from);
     at.onMoved(now.leader);
     from = next;
   }
@@ -150,7 +153,7 @@ function moved(port: NodePort, clusterId: string, { nodeId, name, hostId }: Memb
 
 async function askToHandOver(
   port: NodePort,
-  { nodeId, hostId, name, host }: MemberStatus & { host: string },
+  { nodeId, hostId, name, host, memberSlot }: MemberStatus & { host: string },
   wish: { target: number; isPassing: boolean },
 ): Promise<'transferred' | 'unknown' | 'notLeader'> {
   const ask = () => port.agents.call(hostId, 'transferLeadership', { nodeId, ...wish, timeoutMs: TRANSFER_TIMEOUT_MS });
@@ -159,6 +162,8 @@ async function askToHandOver(
     // If the target was too busy to take over, the old leader still leads. Try again: the target may be ready now.
     for (let attempt = 2; answer.outcome === 'failed' && attempt <= MAX_ATTEMPTS; attempt += 1) answer = await ask();
     if (answer.outcome !== 'failed') return answer.outcome;
+    // A third node has won the election that the last attempt began.
+    if (answer.believedLeader !== 0 && answer.believedLeader !== memberSlot) return 'notLeader';
     throw new FailureError({
       kind: 'transferFailed',
       host,

@@ -281,19 +281,22 @@ describe('node operations', () => {
     });
   });
 
-  it('a hand-over asks the new leader where leadership had moved by itself', async () => {
-    answer = () => ({ outcome: 'notLeader', believedLeader: 3, reason: '' });
+  it.each([
+    ['leadership had moved by itself', 'notLeader', 1],
+    ['a third node has won each attempt', 'failed', 3],
+  ])('a hand-over asks the new leader where %s', async (_, outcome, attempts) => {
+    answer = () => ({ outcome, believedLeader: 3, reason: '' });
     const moving = failover(2);
     await asked();
     answer = () => ({ outcome: 'transferred', believedLeader: 2, reason: '' });
     becomes(led(3));
-    while (calls.length === 1) await new Promise(setImmediate);
+    while (calls.length === attempts) await new Promise(setImmediate);
     becomes({
       ...led(2),
       change: Object.fromEntries([1, 2, 3].map((one) => [one, { sample: { leaderBallot: ballotOf(9, 2) } }])),
     });
     expect(await moving).toMatchObject({ state: 'succeeded' });
-    expect(calls).toHaveLength(2);
+    expect(calls).toHaveLength(attempts + 1);
   });
 
   it('a hand-over is asked for again where the target did not take over at first', async () => {
