@@ -84,7 +84,9 @@ export function recover(without: readonly string[] = []): Order {
       const { refusals, remedies, consent, nodes, account, losesAll } = await calls.recoveries.preview(wish);
       const survivors = nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId);
       const knownUntilUnixMs = account?.isComplete ? Date.now() : (account?.knownUntilUnixMs ?? BEGIN_UNIX_MS);
-      const upToGeneration = cluster.generationNumber ?? 1;
+      // Another command may have abandoned a generation while the preview waited for a host.
+      const shown = (await calls.fleet.get()).clusters.find((one) => one.clusterId === clusterId) ?? cluster;
+      const upToGeneration = shown.generationNumber ?? 1;
       const loss = { upToGeneration, sinceMs: knownUntilUnixMs - BEGIN_UNIX_MS, needsLostMajority: true } as const;
       return {
         refusals,
