@@ -182,10 +182,13 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
   it('leads to the changes of its period', async () => {
     const { page } = screen!;
     const address = page.url();
-    const periodIn = (url: string) => /from=[^&]+&to=[^&]+/.exec(decodeURIComponent(url))?.[0];
+    const toUnixMs = Math.floor(Date.now() / 1000) * 1000;
+    const period = `from=${new Date(toUnixMs - 60_000).toISOString()}&to=${new Date(toUnixMs).toISOString()}`;
+    await page.goto(`${address.split('?')[0]}?${period}`);
+    await page.reload();
     await screen!.button('Changes of keys').click();
     await screen!.button('Clear the filters').waitFor(PATIENCE);
-    expect(periodIn(page.url())).toBe(periodIn(address));
+    expect(decodeURIComponent(page.url())).toContain(`view=changes&${period}`);
     await page.goto(address);
   });
 
