@@ -30,8 +30,8 @@ backups:
   to: {folder}
 `;
 
-/** The first release that has all of the commands below, and the latest. */
-const UPGRADED_RELEASES = [COMMIT_OF['0.2.0'], PREVIOUS_RELEASE];
+/** The releases that have all of the commands below, and stored formats of their own. */
+const UPGRADED_RELEASES = [COMMIT_OF['0.2.0'], COMMIT_OF['0.3.0'], COMMIT_OF['0.4.0']];
 
 const WRITES = [
   'host label host-1 rack=r1',
@@ -181,7 +181,7 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
         await call(`backup verify ${scheduled} --identity age.key`);
         await call('cluster undo-restore shop --yes');
         await call('kv get config/set-aside');
-        if (release === PREVIOUS_RELEASE) await beginRecording(call);
+        if (release === COMMIT_OF['0.3.0']) await beginRecording(call);
         await call('lab down --yes');
       });
     },

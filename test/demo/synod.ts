@@ -55,8 +55,11 @@ export interface Answer {
  * Runs commands with `--json` on the folder `state` in `folder`, one after the other in one process, which saves most of their
  * time. Each still opens and closes an engine of its own. They have no standard input and get no signals.
  */
-export function commandsIn(folder: string): { run: (...args: string[]) => Promise<Answer>; close: () => void } {
-  const synod = new Synod(lightCommand, folder);
+export function commandsIn(
+  folder: string,
+  script = lightCommand,
+): { run: (...args: string[]) => Promise<Answer>; close: () => void } {
+  const synod = new Synod(script, folder);
   return {
     async run(...args) {
       const { exitCode, stdout, stderr } = await synod.callQuickly([

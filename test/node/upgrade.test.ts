@@ -3,7 +3,7 @@ import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
 import { nodeBundle } from '../fixtures/built.ts';
-import { BEFORE_LOG_REPORTS, releasedBundle, hasReleased, PREVIOUS_RELEASE } from '../fixtures/released-bundle.ts';
+import { BEFORE_LOG_REPORTS, COMMIT_OF, releasedBundle, hasReleased } from '../fixtures/released-bundle.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';
 
@@ -88,12 +88,14 @@ it.runIf(hasReleased())(
   },
 );
 
-it.runIf(hasReleased()).for([BEFORE_LOG_REPORTS, PREVIOUS_RELEASE])(
+it.runIf(hasReleased()).for([COMMIT_OF['0.2.0'], COMMIT_OF['0.3.0'], COMMIT_OF['0.4.0']])(
   'each node leads while those of %s are replaced',
   async (release) => {
     cluster = await createTestCluster(3);
     const mixed = cluster;
     const released = releasedBundle(release);
+    if (release === COMMIT_OF['0.4.0'])
+      for (const node of mixed.nodes) node.editConfig((config) => Object.assign(config, { recordChanges: true }));
     for (const node of mixed.nodes) node.start(node.configPath, released);
     const acknowledged = new Map<string, string>();
     for (const [at, upgraded] of mixed.nodes.slice(0, 2).entries()) {

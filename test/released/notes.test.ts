@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { alertSchema } from '../../cluster-node/alerts/alert.ts';
 import { backupNoteSchema } from '../../cluster-node/contract/backups.ts';
+import { readKeptDevices } from '../../cluster-node/hardware/devices/read-devices.ts';
 import { keptDrivesSchema } from '../../cluster-node/hardware/known-drives.ts';
 import { TurnNote } from '../../cluster-node/maintenance/turn-note.ts';
 import { readDiskExits } from '../../cluster-node/recorder/disk-exits.ts';
@@ -201,4 +202,28 @@ describe('0.3.0', () => {
     write('superseded', `c-ywgtld73/2/${AT}\n`);
     await expect(refuseSuperseded(folder, 'c-ywgtld73')).rejects.toThrow(SupersededError);
   });
+});
+
+test('devices.json of 0.4.0 is read whole', async () => {
+  const devices = {
+    dataDir: '/var/lib/synod/n-hwtmxjes/data',
+    layers: [
+      { depth: 0, kind: 'fileSystem', name: 'ext4', state: 'online' },
+      { depth: 1, kind: 'md', name: 'md0', state: 'rebuilding', detail: 'raid1', progressRatio: 0.25 },
+      { depth: 2, kind: 'drive', name: 'sda', state: 'missing', serial: 'S1' },
+      { depth: 2, kind: 'drive', name: 'sdb', state: 'unknown', why: 'it cannot be read' },
+    ],
+    cards: [
+      {
+        name: 'eth0',
+        link: 'up',
+        bond: 'bond0',
+        speed: 100,
+        bestSpeed: 1000,
+        errors: 7,
+        burst: { errors: 5, lastAtUnixMs: AT },
+      },
+    ],
+  };
+  expect(await fromFile(readKeptDevices)(JSON.stringify({ formatVersion: 1, devices }))).toMatchObject(devices);
 });

@@ -1,5 +1,5 @@
 /**
- * Orders as 0.3.0 stores them. Its engine wrote these rows on a simulated fleet, where it was killed in each change.
+ * Orders as 0.3.0 stores them, and unfinished changes as 0.4.0 does. Each release wrote its rows on a simulated fleet.
  * Add rows of later releases, and never change one.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -62,3 +62,13 @@ it('an abandoned recovery returns to the restore that it has replaced', () => {
 it('a destruction that has deleted nothing knows what to go back to', () => {
   expect(open(destroying).cluster).toMatchObject({ lifecycle: 'destroying', beforeDestroy: 'provisioned' });
 });
+
+it.for(captured('00276c64-unfinished.jsonl').trimEnd().split('\n'))(
+  'reads unfinished change %# of 0.4.0 whole',
+  (row) => {
+    const { store, cluster } = open(served);
+    const written = JSON.parse(row) as object[];
+    store.putDocument('unfinishedChange', cluster.clusterId, written);
+    expect(store.listUnfinishedChanges(cluster.clusterId)).toMatchObject(written);
+  },
+);
