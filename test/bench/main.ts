@@ -1,14 +1,11 @@
 /**
  * `npm run bench -- SUITE [--json] [...]`: timings, kept apart from the tests because they depend on the machine.
  *
- *   demo       the whole main job: provisioning, unavailability after failover, kill and partition
  *   limits     the times that Synod promises: writes during restarts, failovers and partitions
  *   node       three nodes beside three of etcd
  *   clients    the same, at what Kubernetes and service discovery do: watches, leases, lists
  *   faults     whether etcd's Go client loses a write or misses an event through 50 kills, pauses and member changes
- *   recovery   five nodes beside five of etcd, after all went at once or had full disks
  *   lost-majority  `cluster recover` with 100 MB, after two hosts of three lost power
- *   changes    whether create, failover, restore and recover keep every write, also when they are killed
  *   far        whether every job works over a thin line, on busy hosts and with a large store
  *   large-store  a backup, a snapshot for etcdctl and a first page of 2 million keys, beside etcd
  *   history    the first page of changes among a million, and an undo of 100,000 keys
@@ -19,11 +16,8 @@
  *   replay     how many small writes a restore to a moment replays in a second
  *   memory     resident memory of one node beside one of etcd, for millions of versions
  *   hosts      provisioning on five hosts of the lab, and plans over a hundred
- *   killed     whether apply, upgrade and destroy end well on hosts of the lab, wherever the engine is killed
  *   import     whether the time of `host import --all` grows faster than the number of hosts
  *   incidents  how many incidents on real hosts are explained with the right cause
- *   alerts     how soon real receivers hear that two hosts of three lost power
- *   packets    what faults in the kernel hit, and that they end although console, agents and nodes are killed
  *   patch-day  five hosts are rebooted under load, from the console and unattended
  *   night      a drive fails and backups go to S3 on hosts of the lab, with no console; then the site is lost
  *   recorder   what the flight recorder costs a node
@@ -33,7 +27,6 @@
  *   drill      what a long drill costs the engine
  *   patroni    the manual's drill with a probe that writes to PostgreSQL under Patroni
  *   power-cycle  a drill cuts a lab host's power with ipmitool, with honest disks and with disks that ignore flushes
- *   telemetry  what watching 100 hosts and 50 nodes costs the engine
  *
  * `--etcd PATH` names the etcd to compare with. Without it: ~/.cache/synod-test/etcd-3.6/etcd if that exists, else etcd 3.5.
  * `npm run bench -- SUITE --help` tells what else a suite takes.
@@ -50,17 +43,14 @@ interface Suite {
 }
 
 const suites: Readonly<Record<string, Suite>> = {
-  demo: { load: async () => (await import('./demo.ts')).benchDemo, file: 'demo.ts' },
   limits: { load: async () => (await import('./limits.ts')).benchLimits, file: 'limits.ts' },
   node: { load: async () => (await import('./node/suite.ts')).benchNode, file: 'node/suite.ts' },
   clients: { load: async () => (await import('./clients/suite.ts')).benchClients, file: 'clients/suite.ts' },
   faults: { load: async () => (await import('./faults.ts')).benchFaults, file: 'faults.ts' },
-  recovery: { load: async () => (await import('./recovery/suite.ts')).benchRecovery, file: 'recovery/suite.ts' },
   'lost-majority': {
     load: async () => (await import('./lost-majority.ts')).benchLostMajority,
     file: 'lost-majority.ts',
   },
-  changes: { load: async () => (await import('./changes/suite.ts')).benchChanges, file: 'changes/suite.ts' },
   far: { load: async () => (await import('./far/suite.ts')).benchFar, file: 'far/suite.ts' },
   'large-store': { load: async () => (await import('./large-store.ts')).benchLargeStore, file: 'large-store.ts' },
   history: { load: async () => (await import('./history.ts')).benchHistory, file: 'history.ts' },
@@ -74,11 +64,8 @@ const suites: Readonly<Record<string, Suite>> = {
   replay: { load: async () => (await import('./backups/replay.ts')).benchReplay, file: 'backups/replay.ts' },
   memory: { load: async () => (await import('./memory/suite.ts')).benchMemory, file: 'memory/suite.ts' },
   hosts: { load: async () => (await import('./hosts/suite.ts')).benchHosts, file: 'hosts/suite.ts' },
-  killed: { load: async () => (await import('./hosts/killed.ts')).benchKilled, file: 'hosts/killed.ts' },
   import: { load: async () => (await import('./hosts/import.ts')).benchImport, file: 'hosts/import.ts' },
   incidents: { load: async () => (await import('./incidents/suite.ts')).benchIncidents, file: 'incidents/suite.ts' },
-  alerts: { load: async () => (await import('./alerts.ts')).benchAlerts, file: 'alerts.ts' },
-  packets: { load: async () => (await import('./packets/suite.ts')).benchPackets, file: 'packets/suite.ts' },
   'patch-day': { load: async () => (await import('./patch-day/suite.ts')).benchPatchDay, file: 'patch-day/suite.ts' },
   night: { load: async () => (await import('./night.ts')).benchNight, file: 'night.ts' },
   recorder: { load: async () => (await import('./recorder.ts')).benchRecorder, file: 'recorder.ts' },
@@ -91,7 +78,6 @@ const suites: Readonly<Record<string, Suite>> = {
     load: async () => (await import('./power-cycle/suite.ts')).benchPowerCycle,
     file: 'power-cycle/suite.ts',
   },
-  telemetry: { load: async () => (await import('./telemetry/suite.ts')).benchTelemetry, file: 'telemetry/suite.ts' },
 };
 
 /** The comment that a file begins with. */

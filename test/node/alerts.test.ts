@@ -1,4 +1,4 @@
-/** Real nodes tell real receivers of an outage, with no console. `npm run bench -- alerts` does the same on lab hosts. */
+/** Real nodes tell real receivers of an outage, with no console. */
 import { renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { connect } from 'node:tls';

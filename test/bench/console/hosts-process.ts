@@ -9,7 +9,7 @@ import { AGENT_PROTOCOL_VERSION, type AgentMessage } from '../../../cluster-node
 import { LineReader } from '../../../electron/engine/hosts/agents/line-reader.ts';
 import { BEGINNING } from '../../../electron/engine/hosts/ssh/basics/own-output.ts';
 import { newKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
-import { type GeneratedHost, generateHosts, sampleAt } from '../telemetry/generated-fleet.ts';
+import { type GeneratedHost, generateHosts, sampleAt } from './generated-fleet.ts';
 
 /** Said once, when all of them listen. */
 export interface Listening {

@@ -5,7 +5,7 @@ import { knownHostName } from '../../../electron/engine/hosts/ssh/basics/known-h
 import { newKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
 import { asFounder, type StoredMember } from '../../../electron/engine/state/store/records.ts';
 import { FleetStore } from '../../../electron/engine/state/store/store.ts';
-import type { GeneratedHost } from '../telemetry/generated-fleet.ts';
+import type { GeneratedHost } from './generated-fleet.ts';
 
 const address = '127.0.0.1';
 /** Above those of the members that are there. */

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { startSynod } from '../../demo/synod.ts';
 import { launchBrowser } from '../../e2e/browser.ts';
-import { type GeneratedHost, generateHosts } from '../telemetry/generated-fleet.ts';
+import { type GeneratedHost, generateHosts } from './generated-fleet.ts';
 import { measureData } from './data.ts';
 import { followUsage } from './engine-usage.ts';
 import type { HostsReport, Listening, Sampled } from './hosts-process.ts';

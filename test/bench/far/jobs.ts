@@ -7,8 +7,8 @@ import { until } from '../../fixtures/until.ts';
 import { run } from '../../lab/command.ts';
 import type { LabHost } from '../../lab/host.ts';
 import type { Lab } from '../../lab/lab.ts';
-import { accessSchema, Ledger, type Write } from '../changes/ledger.ts';
-import type { Operator } from '../changes/operator.ts';
+import { accessSchema, Ledger, type Write } from './ledger.ts';
+import type { Operator } from './operator.ts';
 
 const NAME = 'bench';
 const CONFIRM = ['--confirm', NAME];

@@ -18,7 +18,7 @@ import { dist, root } from '../../fixtures/built.ts';
 import { copyWithSmallRuntime } from '../../fixtures/light.ts';
 import { NODE_ON_HOSTS } from '../../lab/host-files.ts';
 import { startLab } from '../../lab/lab.ts';
-import { Operator } from '../changes/operator.ts';
+import { Operator } from './operator.ts';
 import { buildGoProgram } from '../go-program.ts';
 import { type Condition, conditions } from './conditions.ts';
 import { doJobs, type Site } from './jobs.ts';
@@ -57,7 +57,7 @@ async function play(
   await using ending = new AsyncDisposableStack();
   const folder = ending.adopt(makeStateDir(), (path) => rmSync(path, { recursive: true, force: true }));
   const writerProgram = join(folder, 'writer');
-  await buildGoProgram(join(import.meta.dirname, '../changes/writer.go'), writerProgram);
+  await buildGoProgram(join(import.meta.dirname, 'writer.go'), writerProgram);
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
   cpSync(join(root, 'package.json'), join(folder, 'package.json'));
   const operatorOf = (build: string) => new Operator(join(folder, 'state'), copyBuild(folder, build, hasSmallRuntime));

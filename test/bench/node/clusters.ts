@@ -61,11 +61,7 @@ export interface BenchCluster {
   close(): Promise<void>;
 }
 
-/** Mounts a disk of its own for a node at the folder. */
-export type MountDisk = (folder: string) => void;
-
 interface ClusterOptions {
-  readonly mountDisk?: MountDisk;
   /** Clients use mutual TLS. */
   readonly hasClientTls?: boolean;
 }
@@ -80,17 +76,15 @@ interface SynodOptions extends ClusterOptions {
 /** Rejects when the data would not be on a disk. */
 export async function startSynodCluster(
   size = SIZE,
-  { mountDisk, hasClientTls, bundle, isRecording, hasStore }: SynodOptions = {},
+  { hasClientTls, bundle, isRecording, hasStore }: SynodOptions = {},
 ): Promise<BenchCluster> {
   const cluster = await createTestCluster(size);
   refuseMemory(cluster.root);
   for (const node of cluster.nodes) {
-    mountDisk?.(diskOf(node.dir));
     node.editConfig((config) => {
       if (!hasClientTls) (config['tls'] as { client: unknown }).client = null;
       if (isRecording) config['recordChanges'] = true;
       if (hasStore) config['backupEveryMs'] = newClusterSettings.backupEveryMs;
-      if (mountDisk) config['dataDir'] = 'disk/data';
     });
   }
   if (hasStore) giveStore(cluster);
@@ -145,12 +139,6 @@ function synodNode(node: TestNode, clientFiles: ClientFiles | null, bundle?: str
   };
 }
 
-function diskOf(nodeDir: string): string {
-  const disk = join(nodeDir, 'disk');
-  mkdirSync(disk);
-  return disk;
-}
-
 async function transferSynod(cluster: TestCluster, { from, to }: { from: BenchNode; to: BenchNode }): Promise<void> {
   const byName = (name: string) => cluster.nodes.find((node) => node.member.name === name) as TestNode;
   const params = { target: byName(to.name).member.memberSlot, timeoutMs: 4000 };
@@ -159,10 +147,7 @@ async function transferSynod(cluster: TestCluster, { from, to }: { from: BenchNo
 }
 
 /** Rejects when the data would not be on a disk. */
-export async function startEtcdCluster(
-  size = SIZE,
-  { mountDisk, hasClientTls }: ClusterOptions = {},
-): Promise<BenchCluster> {
+export async function startEtcdCluster(size = SIZE, { hasClientTls }: ClusterOptions = {}): Promise<BenchCluster> {
   const root = mkdtempSync(join(tmpdir(), 'synod-bench-etcd-'));
   refuseMemory(root);
   const ports = await freePorts(size * 2);
@@ -178,8 +163,7 @@ export async function startEtcdCluster(
     mkdirSync(dir);
     writePair(join(dir, 'peer'), await issue(authority, peerLeaf(name, '127.0.0.1'), Date.now()));
     writePair(join(dir, 'client'), await issue(authority, clientApiLeaf(name, '127.0.0.1'), Date.now()));
-    mountDisk?.(diskOf(dir));
-    const data = join(dir, mountDisk ? 'disk/data' : 'data');
+    const data = join(dir, 'data');
     const clientPort = ports[index * 2 + 1] as number;
     const args = etcdArgs({ dir, data, name, clientPort, clientFiles, members, peerUrl: peerUrl(index) });
     nodes.push(new EtcdNode({ name, dir, clientPort, clientFiles, args }));

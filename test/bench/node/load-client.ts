@@ -3,9 +3,6 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
 import type { FromLoad, LoadJob, LoadResult, ProbeJob, ProbeResult, ToLoad } from './load-messages.ts';
 
-/** The largest round size that one call of the load process can carry. */
-export const LARGE_VALUE_BYTES = 16_000;
-
 export interface RunningProbe {
   /** Ends once `afterPuts` more were acknowledged; rejects when that takes longer than half a minute. */
   stop(afterPuts: number): Promise<ProbeResult>;

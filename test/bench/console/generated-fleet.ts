@@ -100,32 +100,3 @@ function disk(mountPoint: string, holdsData: boolean, wave: number): DiskSample 
     queueDepth: 0.5 + wave / 10,
   };
 }
-
-/** What the engine knows of each cluster. */
-export function observedClustersOf(
-  hosts: readonly GeneratedHost[],
-  seen: { readonly nowUnixMs: number; readonly node: (nodeId: string) => NodeObservation | null },
-): ObservedCluster[] {
-  const clusters = Map.groupBy(
-    hosts.flatMap(({ hostId, node }) => (node ? [{ hostId, ...node }] : [])),
-    ({ clusterId }) => clusterId,
-  );
-  return [...clusters].map(([clusterId, nodes]) => ({
-    ...template,
-    nowUnixMs: seen.nowUnixMs,
-    cluster: { ...template.cluster, clusterId },
-    members: nodes.map(({ nodeId, hostId, memberSlot }, at) => ({
-      ...(template.members[at] as ObservedCluster['members'][number]),
-      nodeId,
-      hostId,
-      memberSlot,
-    })),
-    hosts: new Map(nodes.map(({ hostId }) => [hostId, { name: hostId, agentConnected: true }])),
-    observations: new Map(
-      nodes.flatMap(({ nodeId }) => {
-        const found = seen.node(nodeId);
-        return found ? [[nodeId, found] as const] : [];
-      }),
-    ),
-  }));
-}
