@@ -8,7 +8,7 @@ import { testProgram } from '../fixtures/built.ts';
 export interface KilledEngine {
   readonly stateDir: string;
   readonly resources: EngineResources;
-  /** `tryIt`, `apply NAME`, `restart NAME`, `destroy NAME`, `rotate NAME`, `drill NAME TEXT`, `restore NAME FILE`, `restoreInPlace NAME FILE`, `members NAME CHANGE` or `move HOST PLACE`. */
+  /** `apply NAME`, `restart NAME`, `destroy NAME`, `rotate NAME`, `drill NAME TEXT`, `restore NAME FILE`, `restoreInPlace NAME FILE`, `members NAME CHANGE` or `move HOST PLACE`. */
   readonly work: readonly string[];
 }
 

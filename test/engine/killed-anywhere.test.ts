@@ -18,7 +18,7 @@ import {
   succeeded,
   withSmallRuntime,
 } from './engine-under-test.ts';
-import { killAfter } from './kill-engine.ts';
+import { killAfter, killAtStep } from './kill-engine.ts';
 
 const kills = Number(process.env['SYNOD_KILLS'] ?? 4);
 const seed = Number(process.env['SYNOD_KILL_SEED'] ?? randomInt(1, 2 ** 31));
@@ -59,17 +59,26 @@ describe.skipIf(!hasSshd)(
         const ports = { peerPort: await freePort(), clientPort: await freePort() };
         return client.clusters.plan({ name: 'solo', hostIds: [hostId], ...ports });
       });
-      expect(plan).toMatchObject({ refusals: [], changes: expect.any(Number) });
+      const warnings = [expect.stringContaining('tolerates no failure'), expect.stringContaining('after a reboot')];
+      expect(plan).toMatchObject({ refusals: [], warnings });
       const clusterId = async (client: Client) => (await client.fleet.get()).clusters[0]?.clusterId ?? '';
 
       const apply = { stateDir, resources, work: ['apply', 'solo'] };
+      await killAtStep(apply, 'Runtime');
+      const nodeIds = await inEngine(async (client) => {
+        const { clusters, operations } = await client.fleet.get();
+        expect(clusters).toMatchObject([{ lifecycle: 'incomplete' }]);
+        expect(operations).toMatchObject([{ state: 'unknown', outcome: expect.stringContaining('is unknown') }]);
+        expect(await client.audit.list({ limit: 1 })).toMatchObject([{ result: 'unknown', endedAtUnixMs: null }]);
+        return clusters[0]?.nodes.map(({ nodeId }) => nodeId);
+      });
       for (let kill = 0; kill < kills; kill++) await killAfter(apply, random.integer(0, 1500));
       await inEngine(async (client) => {
         const { operationId } = await client.clusters.apply({ name: 'solo', plan: null, why: null });
         await succeeded(client, operationId);
         const again = await client.clusters.plan({ clusterId: await clusterId(client) });
         expect(again).toMatchObject({ changes: 0, refusals: [] });
-        expect(readdirSync(join(home, '.synod/nodes'))).toHaveLength(1);
+        expect(readdirSync(join(home, '.synod/nodes'))).toEqual(nodeIds);
       });
 
       const destroy = { stateDir, resources, work: ['destroy', 'solo'] };

@@ -1,6 +1,6 @@
 /**
  * An engine that is meant to be killed: works on the cluster of its state folder and tells each step on stdout as it begins.
- * Arguments: state folder, resources as JSON, and what to do: `tryIt`, `apply NAME`, `restart NAME`, `destroy NAME`, `rotate NAME`,
+ * Arguments: state folder, resources as JSON, and what to do: `apply NAME`, `restart NAME`, `destroy NAME`, `rotate NAME`,
  * `recover NAME`, `drill NAME TEXT`, `restore NAME FILE`, `restoreInPlace NAME FILE`, `members NAME CHANGE` with the change as JSON, or `move HOST PLACE` with address and port as JSON.
  */
 import { membersChangeSchema } from '../../electron/contract/members.ts';
@@ -11,7 +11,6 @@ import { type Client, confirmNameOf, startEngine } from './engine-under-test.ts'
 import { beginRecovery } from './recovery.ts';
 
 async function begin(client: Client, [what = '', name = '', path = '']: string[]): Promise<string> {
-  if (what === 'tryIt') return (await client.lab.tryIt({ nodes: 3 })).operationId;
   if (what === 'move') {
     const { hostId = '' } = (await client.fleet.get()).hosts.find((host) => host.name === name) ?? {};
     return (await client.hosts.change({ hostId, ...(JSON.parse(path) as object) })).operationIds[0] ?? '';

@@ -1,4 +1,4 @@
-/** From nothing to a quorum and back to nothing, on real SSH hosts of this computer. `provision-killed.test.ts` ships the real runtime. */
+/** From nothing to a quorum and back to nothing, on real SSH hosts of this computer. */
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
