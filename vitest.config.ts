@@ -1,25 +1,25 @@
 import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
-import FileOrder from './test/file-order.ts';
+import FileOrder from './test/run/file-order.ts';
 import { lightCommand } from './test/fixtures/light.ts';
 import { DEADLINE_MS } from './test/fixtures/until.ts';
-import { testFiles } from './test/groups.ts';
-import { CORES } from './test/turns.ts';
+import { testFiles } from './test/run/groups.ts';
+import { CORES } from './test/run/turns.ts';
 
 /** These mostly compute, and take as long as the machine is slow. Their timeout only ends one that hangs. */
-const unit = { testTimeout: 300_000, maxWorkers: CORES, setupFiles: ['./test/costs/meter-worker.ts'] };
+const unit = { testTimeout: 300_000, maxWorkers: CORES, setupFiles: ['./test/run/costs/meter-worker.ts'] };
 /** Node loads the modules itself. Vite would turn each use of an import into a call, and keep no compiled code. */
 const native = { experimental: { viteModuleRunner: false, nodeLoader: false } };
 
 export default defineConfig({
   test: {
-    reporters: ['default', './test/costs/reporter.ts', './test/count-reporter.ts'],
+    reporters: ['default', './test/run/costs/reporter.ts', './test/run/count-reporter.ts'],
     fsModuleCache: true,
     fsModuleCachePath: 'node_modules/.cache/transformed',
     testTimeout: 60_000,
     hookTimeout: 120_000,
     expect: { poll: { timeout: DEADLINE_MS } },
-    setupFiles: ['./test/equal-bytes.ts'],
+    setupFiles: ['./test/run/equal-bytes.ts'],
     // Workers and the programs that tests start keep their compiled code there.
     env: { NODE_COMPILE_CACHE: join(import.meta.dirname, 'node_modules/.cache/compiled') },
     sequence: { sequencer: FileOrder },
@@ -49,8 +49,8 @@ export default defineConfig({
           ...native,
           name: 'system',
           include: testFiles.system ?? [],
-          globalSetup: ['./test/build-once.ts', './test/turns.ts'],
-          setupFiles: ['./test/run/own-processes.ts', './test/take-turn.ts'],
+          globalSetup: ['./test/run/build-once.ts', './test/run/turns.ts'],
+          setupFiles: ['./test/run/own-processes.ts', './test/run/take-turn.ts'],
           env: { SYNOD_TEST_COMMAND: lightCommand },
           sequence: { groupOrder: 2 },
           maxWorkers: CORES + 1,

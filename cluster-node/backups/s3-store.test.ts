@@ -1,4 +1,4 @@
-/** `npm run bench -- site-lost` and `large-backup` use a real server. */
+/** `npm run test:long -- site-lost` and `large-backup` use a real server. */
 import { randomBytes } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { jobErrorOf, jobExitCodeOf } from '../contract/backup-jobs.ts';

@@ -1,4 +1,4 @@
-/** Files as etcd leaves them, imported into a machine. test/etcd does the same with a real etcd. */
+/** Files as etcd leaves them, imported into a machine. test/system/etcd does the same with a real etcd. */
 import { expect, test } from 'vitest';
 import { KeyValue } from '../contract/etcd/kv.ts';
 import { RangeRequest } from '../contract/etcd/rpc.ts';

@@ -1,4 +1,4 @@
-/** Leases in the replicated machine; test/etcd/lease.test.ts compares them with a real etcd's. */
+/** Leases in the replicated machine; test/system/etcd/core/lease.test.ts compares them with a real etcd's. */
 import { expect, test } from 'vitest';
 import * as pb from '../contract/etcd/rpc.ts';
 import { encodeCommand, type Operation } from './command.ts';

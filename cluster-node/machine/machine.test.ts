@@ -1,4 +1,4 @@
-/** The semantics that re-implementations of etcd get wrong, one test each. test/etcd compares with a real etcd at random. */
+/** The semantics that re-implementations of etcd get wrong, one test each. test/system/etcd compares with a real etcd at random. */
 import { describe, expect, test } from 'vitest';
 import * as pb from '../contract/etcd/rpc.ts';
 import { CommandFormatError, decodeCommand, encodeCommand, type Operation } from './command.ts';

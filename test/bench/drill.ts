@@ -9,8 +9,8 @@ import { cpus, loadavg } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { connectToEngine } from '../../electron/serve/engine-socket.ts';
-import { startSynod } from '../demo/synod.ts';
-import { type Client, cleanUp, ended, makeStateDir, succeeded } from '../engine/engine-under-test.ts';
+import { startSynod } from '../fixtures/cli/synod.ts';
+import { type Client, cleanUp, ended, makeStateDir, succeeded } from '../fixtures/engine/engine-under-test.ts';
 import { followUsage } from './console/engine-usage.ts';
 import { residentBytesOf } from './node/process-usage.ts';
 

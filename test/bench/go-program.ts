@@ -1,6 +1,6 @@
 /** Builds a program that uses etcd's Go client, from Debian's sources. */
 import { existsSync } from 'node:fs';
-import { GO_CLIENT, goSettings } from '../setup/places.ts';
+import { GO_CLIENT, goSettings } from '../run/setup/places.ts';
 import { run } from '../lab/command.ts';
 
 const GO = '/usr/bin/go';

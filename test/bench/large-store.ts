@@ -8,7 +8,7 @@
 import { readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { makeStateDir } from '../engine/engine-under-test.ts';
+import { makeStateDir } from '../fixtures/engine/engine-under-test.ts';
 import { dist } from '../fixtures/built.ts';
 import { run } from '../lab/command.ts';
 import { accessSchema } from './far/ledger.ts';

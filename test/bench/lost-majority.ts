@@ -12,10 +12,10 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { nodeExitCodes } from '../../cluster-node/contract/exit-codes.ts';
 import { EtcdClient } from '../../electron/engine/hosts/etcd/client.ts';
-import { startSynod } from '../demo/synod.ts';
-import { buildResources, makeStateDir, startEngine, succeeded } from '../engine/engine-under-test.ts';
+import { startSynod } from '../fixtures/cli/synod.ts';
+import { buildResources, makeStateDir, startEngine, succeeded } from '../fixtures/engine/engine-under-test.ts';
 import { until } from '../fixtures/until.ts';
-import { addLabHost } from '../hosts/lab-fleet.ts';
+import { addLabHost } from '../fixtures/hosts/lab-fleet.ts';
 import { type Lab, startLab } from '../lab/lab.ts';
 
 const LIMIT_SECONDS = 30;

@@ -2,8 +2,8 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { etcdFolder } from '../setup/places.ts';
-import { ETCD } from '../etcd/real-etcd.ts';
+import { etcdFolder } from '../run/setup/places.ts';
+import { ETCD } from '../fixtures/etcd/real-etcd.ts';
 
 const NEWEST = join(dirname(etcdFolder), 'etcd-3.6/etcd');
 

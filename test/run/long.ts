@@ -1,6 +1,7 @@
 /** `npm run test:long [-- GROUP [OPTIONS]]`: what is too slow for every change. */
 import { randomInt } from 'node:crypto';
 import { Argument, Command } from 'commander';
+import { trials } from '../long/trials/trials.ts';
 import { BUILD, runScript, say, testRun, VITEST } from './test-run.ts';
 
 interface Group {
@@ -29,16 +30,20 @@ const groups: Readonly<Record<string, Group>> = {
   },
   'dead-ends': {
     about: 'the remedies must lead out of each interrupted change; see its --help',
-    scripts: [['test/dead-ends/main.ts']],
+    scripts: [['test/long/dead-ends/main.ts']],
   },
   vm: {
     about: 'a host with its own kernel: power cuts, pulled disks and cables, SELinux; needs root',
-    scripts: [[...VITEST, '--config=test/vm/vitest.config.ts']],
+    scripts: [[...VITEST, '--config=test/long/vm/vitest.config.ts']],
   },
   platforms: {
     about: 'Wine, an imitated Mac and an arm64 node; needs root and the set-up',
-    scripts: [[...VITEST, '--config=test/platforms/vitest.config.ts']],
+    scripts: [[...VITEST, '--config=test/long/platforms/vitest.config.ts']],
   },
+  // The trials share their launcher, and its option --etcd, with the benchmarks.
+  ...Object.fromEntries(
+    Object.entries(trials).map(([name, { about }]) => [name, { about, scripts: [['test/bench/main.ts', name]] }]),
+  ),
 };
 
 const [chosen, ...options] = new Command('npm run test:long --')

@@ -6,10 +6,10 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, normalize } from 'node:path';
 import { root } from '../fixtures/built.ts';
-import { testFiles } from '../groups.ts';
+import { testFiles } from './groups.ts';
 import { BUILD, isLinux, runScript, say, testRun, VITEST } from './test-run.ts';
 
-const ALL_BUT_SYSTEM = ['--project=!system', '--reporter=minimal', '--reporter=./test/count-reporter.ts'];
+const ALL_BUT_SYSTEM = ['--project=!system', '--reporter=minimal', '--reporter=./test/run/count-reporter.ts'];
 const PERSONAL_VARIABLES = /^(XDG_\w+|SSH_\w+|SYNOD_STATE|(WAYLAND_)?DISPLAY|DBUS_\w+|\w+_proxy)$/i;
 
 /** The tests then cannot read or change the user's own settings, keys and clusters. */
@@ -27,7 +27,7 @@ async function runAll(): Promise<boolean> {
   const env = withEmptyHome();
   // Side by side, because each leaves a core idle at its start or end.
   const [isChecked, isTested] = await Promise.all([
-    !isLinux || runScript(['test/check.ts'], env),
+    !isLinux || runScript(['test/run/check.ts'], env),
     runScript([...VITEST, ...ALL_BUT_SYSTEM], env),
   ]);
   if (isTested && !isChecked) say('A check has failed: see FAIL above. "npm run check" repeats the checks.');

@@ -1,11 +1,15 @@
 /** `npm run test:system [-- GROUP…]`: the tests that need root, a browser, Electron, other programs, or much time. */
 import { Argument, Command } from 'commander';
-import { systemGroups } from '../groups.ts';
+import { systemGroups } from './groups.ts';
 import { isLinux, runScript, testRun, VITEST } from './test-run.ts';
 
 const command = new Command('npm run test:system --')
   .description('Runs the system tests. They need root on Debian, and "npm run test:setup" first.')
-  .addArgument(new Argument('[groups...]', 'only these').choices([...systemGroups.keys()].sort()));
+  .addArgument(
+    new Argument('[groups...]', 'only these; "core" is the part of each group that CI runs').choices(
+      [...systemGroups.keys()].sort(),
+    ),
+  );
 if (!isLinux) command.error('The system tests need Linux.');
 const groups = command.parse().args;
 

@@ -6,7 +6,7 @@ import { mkdtemp } from 'node:fs/promises';
 import { constants, tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { root } from '../fixtures/built.ts';
-import { findElectron } from '../setup/places.ts';
+import { findElectron } from './setup/places.ts';
 import { newRunId, ownProcessesFromNow } from './process-marks.ts';
 
 /** The nodes' unix sockets lie deep below the run's folder, and their paths may have 100 bytes. */

@@ -1,5 +1,5 @@
 /**
- * Drives a few cores by hand, for the tests beside the core (disk-cluster.ts) and for the scenarios (test/scenarios).
+ * Drives a few cores by hand, for the tests beside the core (disk-cluster.ts) and for the scenarios (test/quick/scenarios).
  * Messages and disks take no time unless they are held, so one input is followed to its end. Time passes only when a
  * test says so.
  */

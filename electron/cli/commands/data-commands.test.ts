@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createRouterClient } from '@orpc/server';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { NodeUnavailableError } from '../../../cluster-node/api/port.ts';
-import { SingleMachinePort } from '../../../test/etcd/single-machine-port.ts';
+import { SingleMachinePort } from '../../../test/fixtures/etcd/single-machine-port.ts';
 import { partsFor, put } from '../../../test/fixtures/fake-engine/keys.ts';
 import { fleetOf } from '../../../test/fixtures/fake-engine/views.ts';
 import { createWorld } from '../../../test/fixtures/fake-engine/world.ts';

@@ -4,8 +4,8 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
 import { readLabState } from '../../../electron/engine/hosts/lab/lab-state.ts';
-import { root } from '../../demo/synod.ts';
-import { Synod } from '../../released/synod.ts';
+import { root } from '../../fixtures/cli/synod.ts';
+import { Synod } from '../../fixtures/released/synod.ts';
 
 /** Each command is a process of its own, so no console runs between them. `close` removes its hosts and its state. */
 export function consoleIn(folder: string) {

@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { S3_SECRET, USUAL_REGION } from '../../../cluster-node/contract/backups.ts';
 import { dutiesText } from '../../../cluster-node/contract/duties.ts';
-import { root } from '../../demo/synod.ts';
+import { root } from '../../fixtures/cli/synod.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { backUpNow, jobsOf, megabytesOf } from './node-jobs.ts';
 import { startSeaweed } from './seaweed.ts';

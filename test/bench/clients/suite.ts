@@ -15,8 +15,8 @@
 import { cpus, loadavg } from 'node:os';
 import { inspect, parseArgs } from 'node:util';
 import { releasedBundle } from '../../fixtures/released-bundle.ts';
-import { installEtcd } from '../../setup/etcd.ts';
-import { ETCD } from '../../etcd/real-etcd.ts';
+import { installEtcd } from '../../run/setup/etcd.ts';
+import { ETCD } from '../../fixtures/etcd/real-etcd.ts';
 import { goObstacle } from '../go-program.ts';
 import { type BenchCluster, startEtcdCluster, startSynodCluster } from '../node/clusters.ts';
 import { type Sample, tableOf } from '../node/figures.ts';

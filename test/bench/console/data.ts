@@ -8,8 +8,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Locator, Page } from 'playwright-core';
 import { PutRequest, type RequestOp } from '../../../cluster-node/contract/etcd/rpc.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
-import { startSynod } from '../../demo/synod.ts';
-import { launchBrowser, openTab } from '../../e2e/browser.ts';
+import { startSynod } from '../../fixtures/cli/synod.ts';
+import { launchBrowser, openTab } from '../../fixtures/e2e/browser.ts';
 import type { LongFrame } from './look.ts';
 
 const KEYS = 500_000;

@@ -1,7 +1,7 @@
 /** Types commands of the built command line, each in a process of its own, and kills them on the way. */
 import assert from 'node:assert/strict';
 import { createInterface } from 'node:readline';
-import { startSynod } from '../../demo/synod.ts';
+import { startSynod } from '../../fixtures/cli/synod.ts';
 
 export class Operator {
   readonly #stateDir: string;

@@ -13,7 +13,7 @@
 import { appendFileSync, cpSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { makeStateDir } from '../../engine/engine-under-test.ts';
+import { makeStateDir } from '../../fixtures/engine/engine-under-test.ts';
 import { dist, root } from '../../fixtures/built.ts';
 import { copyWithSmallRuntime } from '../../fixtures/light.ts';
 import { NODE_ON_HOSTS } from '../../lab/host-files.ts';

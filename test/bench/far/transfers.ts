@@ -8,7 +8,7 @@ import type { HostConnection } from '../../../electron/engine/hosts/ssh/connecti
 import { SshPool } from '../../../electron/engine/hosts/ssh/pool.ts';
 import { upload } from '../../../electron/engine/hosts/ssh/upload.ts';
 import { run } from '../../lab/command.ts';
-import { nobody } from '../../ssh/places.ts';
+import { nobody } from '../../fixtures/ssh/places.ts';
 import type { Site } from './jobs.ts';
 
 const MOST_RATIO = 1.3;

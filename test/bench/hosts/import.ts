@@ -13,7 +13,7 @@ import ssh2 from 'ssh2';
 import * as z from 'zod';
 import { serveSession } from '../../../electron/engine/hosts/lab/host-session.ts';
 import { newKeyPair } from '../../../electron/engine/hosts/ssh/keys/key-pair.ts';
-import { startSynod } from '../../demo/synod.ts';
+import { startSynod } from '../../fixtures/cli/synod.ts';
 import { median } from '../node/figures.ts';
 
 const hostKey = newKeyPair();

@@ -1,5 +1,5 @@
 /** Logins on hosts of the lab as an operator adds them; and many of them on few machines, each with a home of its own. */
-import type { Client } from '../../engine/engine-under-test.ts';
+import type { Client } from '../../fixtures/engine/engine-under-test.ts';
 import type { LabHost } from '../../lab/host.ts';
 import type { Lab } from '../../lab/lab.ts';
 

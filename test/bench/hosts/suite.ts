@@ -6,7 +6,13 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { buildResources, type Client, makeStateDir, startEngine, succeeded } from '../../engine/engine-under-test.ts';
+import {
+  buildResources,
+  type Client,
+  makeStateDir,
+  startEngine,
+  succeeded,
+} from '../../fixtures/engine/engine-under-test.ts';
 import { type Lab, startLab } from '../../lab/lab.ts';
 import { labObstacle } from '../../lab/obstacle.ts';
 import { addLogin, addLoginsForMany, type ManyLogins } from './logins.ts';

@@ -11,7 +11,7 @@ import { randomFillSync } from 'node:crypto';
 import { freemem } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { hasEtcd } from '../../etcd/real-etcd.ts';
+import { hasEtcd } from '../../fixtures/etcd/real-etcd.ts';
 import * as z from 'zod';
 import { TxnRequest } from '../../../cluster-node/contract/etcd/rpc.ts';
 import { until } from '../../fixtures/until.ts';

@@ -13,7 +13,7 @@
  */
 import { cpus, loadavg } from 'node:os';
 import { inspect, parseArgs } from 'node:util';
-import { hasEtcd } from '../../etcd/real-etcd.ts';
+import { hasEtcd } from '../../fixtures/etcd/real-etcd.ts';
 import { type BenchCluster, startEtcdCluster, startSynodCluster } from './clusters.ts';
 import { type Row, rowsOf, type Sample, tableOf } from './figures.ts';
 import { LoadClient } from './load-client.ts';

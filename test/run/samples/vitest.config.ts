@@ -4,7 +4,7 @@ import { defineConfig } from 'vitest/config';
 export default defineConfig({
   test: {
     include: ['test/run/samples/*.sample.ts'],
-    reporters: ['./test/count-reporter.ts'],
+    reporters: ['./test/run/count-reporter.ts'],
     experimental: { viteModuleRunner: false, nodeLoader: false },
   },
 });

@@ -14,7 +14,7 @@ import { FleetStore } from '../../state/store/store.ts';
 import { generationIdOfOrder, orderOf, replacedBy } from './order.ts';
 
 const captured = (name: string) =>
-  readFileSync(join(import.meta.dirname, '../../../../test/released/stored', name), 'utf8');
+  readFileSync(join(import.meta.dirname, '../../../../test/fixtures/released/stored', name), 'utf8');
 const [stopping, begun, abandoning, served, recovering, destroying] = captured('a4a7e70e-clusters.jsonl').split('\n');
 
 /** Opens a fleet file of that release with this row, of which no field may get lost. */

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createClientServer } from '../../../../cluster-node/api/client-server.ts';
 import { NodeUnavailableError } from '../../../../cluster-node/api/port.ts';
 import type { Operation } from '../../../../cluster-node/machine/command.ts';
-import { SingleMachinePort } from '../../../../test/etcd/single-machine-port.ts';
+import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
 import { clientApiLeaf, createAuthority, issue, operatorLeaf } from '../../state/certificates/certificates.ts';
 import { asFounder, endpointOf, type StoredMember } from '../../state/store/records.ts';
 import type { NodesToAsk } from './ask-nodes.ts';

@@ -1,7 +1,7 @@
 /** The pages of lists and exports, against a real store behind its real API. */
 import { createRouterClient } from '@orpc/server';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { SingleMachinePort } from '../../../../test/etcd/single-machine-port.ts';
+import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
 import { partsFor, put } from '../../../../test/fixtures/fake-engine/keys.ts';
 import { exportParts } from '../../../contract/key-transfer.ts';
 import { EtcdCallError } from '../../hosts/etcd/call-error.ts';

@@ -3,7 +3,7 @@ import { createRouterClient } from '@orpc/server';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { NodeUnavailableError } from '../../../../cluster-node/api/port.ts';
 import { MOST_REQUEST_BYTES } from '../../../../cluster-node/contract/cluster-settings.ts';
-import { SingleMachinePort } from '../../../../test/etcd/single-machine-port.ts';
+import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
 import { partsFor, put } from '../../../../test/fixtures/fake-engine/keys.ts';
 import type { AuditEntry } from '../../../contract/audit.ts';
 import { entriesIn, exportParts, previewImport, runImport } from '../../../contract/key-transfer.ts';

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { createClientServer } from '../../../../cluster-node/api/client-server.ts';
-import { SingleMachinePort } from '../../../../test/etcd/single-machine-port.ts';
+import { SingleMachinePort } from '../../../../test/fixtures/etcd/single-machine-port.ts';
 import {
   clientApiLeaf,
   createAuthority,

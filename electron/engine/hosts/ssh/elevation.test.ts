@@ -1,4 +1,4 @@
-/** Tests with recorded answers of sudo programs. test/hosts/logins.test.ts runs the programs themselves. */
+/** Tests with recorded answers of sudo programs. test/system/hosts/logins.test.ts runs the programs themselves. */
 import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

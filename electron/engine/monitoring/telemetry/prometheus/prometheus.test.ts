@@ -5,7 +5,7 @@ import { expressionOf } from './expressions.ts';
 import { prometheusHistory } from './prometheus-history.ts';
 import { PrometheusServer } from './server.ts';
 
-/** Tests wrong answers. test/node/metrics.test.ts asks a real Prometheus server. */
+/** Tests wrong answers. test/system/node/metrics.test.ts asks a real Prometheus server. */
 const closing: (() => unknown)[] = [];
 afterEach(async () => {
   for (const close of closing.splice(0)) await close();

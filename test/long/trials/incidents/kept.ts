@@ -1,0 +1,49 @@
+/** Keeps a trial with its bundle, so that a rule can be mended without making the incident again. */
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { ClusterTrend } from '../../../../cluster-node/judgement/cluster-trend.ts';
+import { readBundle } from '../../../../electron/contract/bundle.ts';
+import { type Facts, nodeRecordingSchema } from '../../../../electron/contract/causes.ts';
+import { thresholdsSchema } from '../../../../electron/contract/incidents.ts';
+import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { explain } from '../../../../electron/engine/incidents/causes/pure/explain.ts';
+import { IncidentLog } from '../../../../electron/engine/incidents/tracking/pure/incident-log.ts';
+import { replay } from '../../../../electron/engine/incidents/tracking/pure/replay.ts';
+import type { Testbed } from './testbed.ts';
+import type { Trial } from './trial.ts';
+
+interface Kept {
+  readonly trial: Trial;
+  readonly cluster: ClusterView;
+}
+
+/** Writes `path`.json and `path`.incident. */
+export async function keep(testbed: Testbed, trial: Trial, path: string): Promise<void> {
+  const client = await testbed.console();
+  const { base64 } = await client.bundles.export({ clusterId: testbed.clusterId, ...trial.whole });
+  const [cluster] = (await client.fleet.get()).clusters;
+  mkdirSync(join(path, '..'), { recursive: true });
+  writeFileSync(`${path}.incident`, base64, 'base64');
+  writeFileSync(`${path}.json`, JSON.stringify({ trial, cluster }));
+}
+
+/**
+ * The folder's trials, with what today's rules make of their recordings. What an open console showed stays as it was.
+ * The bundle was made after the healing, so it lacks what only the status of a sick node told.
+ */
+export async function* keptIn(folder: string): AsyncGenerator<Trial> {
+  const names = readdirSync(folder).filter((name) => name.endsWith('.json'));
+  for (const path of names.sort().map((name) => join(folder, name.slice(0, -'.json'.length)))) {
+    const { trial, cluster } = JSON.parse(readFileSync(`${path}.json`, 'utf8')) as Kept;
+    const { attachments, faults } = await readBundle(new Blob([readFileSync(`${path}.incident`)]));
+    const nodes = attachments.flatMap(({ content }) => nodeRecordingSchema.safeParse(content).data ?? []);
+    const { clusterId, heartbeatMs, electionTimeoutMs } = cluster;
+    const { fromUnixMs, toUnixMs } = trial.explanation;
+    const facts: Facts = { clusterId, fromUnixMs, toUnixMs, heartbeatMs, electionTimeoutMs, nodes, faults, acts: [] };
+    const trend = new ClusterTrend(null);
+    const thresholds = thresholdsSchema.parse({});
+    const found = replay({ facts: { ...facts, toUnixMs: trial.whole.toUnixMs }, cluster, trend, thresholds });
+    const incidents = trial.glances === null ? new IncidentLog(found).incidents : trial.incidents;
+    yield { ...trial, incidents, explanation: explain({ ...facts, incidents: [...incidents] }) };
+  }
+}

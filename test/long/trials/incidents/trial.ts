@@ -1,0 +1,135 @@
+/** Makes one incident, heals it, and collects what Synod and the independent client saw of it. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Random } from '../../../../cluster-node/basics/random.ts';
+import type { Explanation } from '../../../../electron/contract/causes.ts';
+import type { Period } from '../../../../electron/contract/period.ts';
+import { succeeded } from '../../../fixtures/engine/engine-under-test.ts';
+import { type Evidence, type Glance, LONGEST_GREEN_MS, LONGEST_RED_MS } from './judge.ts';
+import type { Kind } from './kinds.ts';
+import type { Page } from './pager.ts';
+import type { Testbed, TestbedNode } from './testbed.ts';
+import { LEAD_MS, type Setting } from './troubles/trouble.ts';
+
+/** An incident closes five seconds after its end, and the record lags by two. */
+export const CALM_MS = 7500;
+/** Opening the console starts three agents, which takes the machine's CPUs for a moment. It waits this long. */
+const OPENING_MS = 1000;
+const GLANCE_MS = 500;
+/** A later resolution counts as missing. */
+const RESOLUTION_MS = 40_000;
+
+export interface Trial extends Evidence {
+  readonly kind: string;
+  readonly nodes: readonly string[];
+  readonly explanation: Explanation;
+  readonly answerMs: number;
+  /** From before the preparation to after the recovery. */
+  readonly whole: Period;
+  readonly pages: readonly Page[];
+}
+
+export interface Plan {
+  readonly kind: Kind;
+  readonly isConsoleClosed: boolean;
+  readonly random: Random;
+}
+
+export async function makeTrial(testbed: Testbed, { kind, isConsoleClosed, random }: Plan): Promise<Trial> {
+  const parts = cast(kind, { testbed, leader: await testbed.whole(), random });
+  const preparedUnixMs = Date.now();
+  for (const { trouble, setting } of parts) await trouble.prepare?.(setting);
+  const stopGlancing = isConsoleClosed ? null : glancing(testbed);
+  try {
+    await Promise.all([sleep(LEAD_MS), isConsoleClosed && testbed.closeConsole()]);
+    const fromUnixMs = Date.now();
+    const heals = await Promise.all(
+      parts.map(({ trouble, setting }) => sleep(random.integer(0, 800)).then(() => trouble.make(setting))),
+    );
+    await sleep(lengthOf(kind, random));
+    const asked = { fromUnixMs, toUnixMs: Date.now() };
+    const meanwhile = kind.isAskedMeanwhile ? await sleep(OPENING_MS).then(() => ask(testbed, asked)) : null;
+    await Promise.all(heals.map((heal) => heal()));
+    await testbed.witness.served();
+    const calm = sleep(CALM_MS);
+    if (isConsoleClosed) await sleep(OPENING_MS);
+    await testbed.whole();
+    await calm;
+    const pages = await pagesSince(testbed, fromUnixMs);
+    if (kind.hasLaterFault) await injectFault(testbed, parts[0]?.setting.others[0]);
+    const whole = { fromUnixMs: preparedUnixMs, toUnixMs: Date.now() };
+    const incidents = await (await testbed.console()).incidents.list();
+    const answer = meanwhile ?? (await ask(testbed, asked));
+    return {
+      kind: kind.name,
+      nodes: parts.flatMap(({ trouble, setting }) => (trouble.isEverywhere ? [] : setting.node.name)),
+      truths: parts.map(({ trouble, setting }) => ({
+        cause: answer.explanation.causes.find(({ cause }) => cause === trouble.orCause)?.cause ?? trouble.cause,
+        nodeId: trouble.isEverywhere ? null : setting.node.nodeId,
+      })),
+      ...answer,
+      pages,
+      isOngoing: meanwhile !== null && parts.length > 1,
+      whole,
+      calls: testbed.witness.calls({ ...whole, fromUnixMs }),
+      glances: stopGlancing?.() ?? null,
+      incidents: incidents.filter((one) => one.clusterId !== null && one.seenAtUnixMs >= fromUnixMs),
+    };
+  } finally {
+    stopGlancing?.();
+  }
+}
+
+async function pagesSince({ pager }: Testbed, fromUnixMs: number): Promise<Page[]> {
+  const count = (wanted: Page['status']) => pager.since(fromUnixMs).filter(({ status }) => status === wanted).length;
+  const deadline = Date.now() + RESOLUTION_MS;
+  while (count('resolved') < count('firing') && Date.now() < deadline) await sleep(GLANCE_MS);
+  return pager.since(fromUnixMs);
+}
+
+/** A trouble lasts longer than Synod may be wrong about it. */
+function lengthOf({ parts, lastsMs }: Kind, random: Random): number {
+  const lengths = parts.map(
+    ({ trouble }) => trouble.lastsMs ?? (trouble.failsClient ? LONGEST_GREEN_MS + 5000 : LONGEST_RED_MS + 1500),
+  );
+  return (lastsMs ?? Math.max(...lengths)) * random.between(1, 1.15);
+}
+
+async function ask(testbed: Testbed, period: Period) {
+  const { causes } = await testbed.console();
+  const askedMs = performance.now();
+  const explanation = await causes.explain({ clusterId: testbed.clusterId, ...period });
+  return { explanation, answerMs: Math.round(performance.now() - askedMs) };
+}
+
+/** Notes the cluster's health until the returned function is called. */
+function glancing(testbed: Testbed): () => Glance[] {
+  const glances: Glance[] = [];
+  const glance = async () => {
+    const { clusters, atUnixMs } = await (await testbed.console()).fleet.get();
+    glances.push(...clusters.map(({ health }) => ({ ...health, atUnixMs })));
+  };
+  const timer = setInterval(() => void glance(), GLANCE_MS);
+  return () => {
+    clearInterval(timer);
+    return glances;
+  };
+}
+
+async function injectFault(testbed: Testbed, node: TestbedNode | undefined): Promise<void> {
+  const client = await testbed.console();
+  const pause = { kind: 'pause', clusterId: testbed.clusterId, nodeId: node?.nodeId ?? '', ttlMs: 2000 } as const;
+  await succeeded(client, (await client.actions.run(pause)).operationId);
+  await sleep(pause.ttlMs + 2000);
+}
+
+/** Gives each trouble of the kind a node of its own. */
+function cast(kind: Kind, { testbed, leader, random }: { testbed: Testbed; leader: TestbedNode; random: Random }) {
+  const free = new Set(testbed.nodes);
+  return kind.parts.map(({ trouble, role }) => {
+    const node = random.pick([...free].filter((one) => role === 'any' || (role === 'leader') === (one === leader)));
+    free.delete(node);
+    const others = testbed.nodes.filter((one) => one !== node);
+    const setting: Setting = { testbed, node, others, random: random.fork() };
+    return { trouble, setting };
+  });
+}

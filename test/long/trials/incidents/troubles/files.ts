@@ -1,0 +1,109 @@
+/** Troubles of a node's certificates, keys and data. A node reads them when it starts. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { hostPlace } from '../../../../../cluster-node/contract/host-layout.ts';
+import {
+  clientApiLeaf,
+  createAuthority,
+  issue,
+  type KeyPair,
+  peerLeaf,
+} from '../../../../../electron/engine/state/certificates/certificates.ts';
+import { CLOCK_FILE, type TestbedNode } from '../testbed.ts';
+import { dataDirOf, type Heal, LEAD_MS, type Trouble } from './trouble.ts';
+
+const LEAF_MS = 1826 * 86_400_000;
+/** Time for the nodes to start, and to serve for a while. */
+const EXPIRES_AFTER_MS = 20_000;
+
+const placeOf = ({ nodeId }: TestbedNode) => hostPlace('system').node(nodeId);
+
+/** Runs the command while the node is stopped. The node need not start afterwards. */
+export function restartedWith({ host, unit }: TestbedNode, command: string): Promise<string> {
+  return host.root(`set -e; systemctl stop ${unit}; ${command}; sync; systemctl start --no-block ${unit}`);
+}
+
+async function install(node: TestbedNode, name: 'peer' | 'client', pair: KeyPair): Promise<void> {
+  const { tlsDir } = placeOf(node);
+  await node.host.root(`cp -a ${tlsDir} /root/tls; cat > ${tlsDir}/${name}.pem`, { input: pair.certificate });
+  await node.host.root(`cat > ${tlsDir}/${name}.key`, { input: pair.key });
+  await restartedWith(node, 'true');
+}
+
+function reinstall(node: TestbedNode): Heal {
+  return () => restartedWith(node, `cp -a /root/tls/. ${placeOf(node).tlsDir}; rm -r /root/tls`);
+}
+
+export const fileTroubles = {
+  keyUnreadable: {
+    cause: 'filesUnusable',
+    failsClient: true,
+    make: async ({ node }) => {
+      const { tlsDir } = placeOf(node);
+      await restartedWith(node, `cp -a ${tlsDir} /root/tls; chmod 0 ${tlsDir}/peer.key`);
+      return reinstall(node);
+    },
+  },
+  /** Its certificate is of an authority that the others do not know. */
+  peerCertificate: {
+    cause: 'peerRefused',
+    failsClient: true,
+    make: async ({ node }) => {
+      const foreign = await createAuthority('c-foreign0', Date.now());
+      await install(node, 'peer', await issue(foreign, peerLeaf(node.nodeId, node.host.address), Date.now()));
+      return reinstall(node);
+    },
+  },
+  /** Its certificate names another node. */
+  peerIdentity: {
+    cause: 'peerRefused',
+    failsClient: true,
+    make: async ({ node, testbed }) => {
+      await install(
+        node,
+        'peer',
+        await issue(testbed.authority, peerLeaf('n-stranger', node.host.address), Date.now()),
+      );
+      return reinstall(node);
+    },
+  },
+  /** It comes back with an empty disk. Only its flight record is kept, so that the trouble can be healed unseen. */
+  peerData: {
+    cause: 'peerRefused',
+    failsClient: true,
+    make: async ({ node }) => {
+      const [data, { birth }] = [dataDirOf(node), placeOf(node)];
+      const entries = `find ${data} -mindepth 1 -maxdepth 1 ! -name recorder`;
+      await restartedWith(
+        node,
+        `mkdir ${data}.kept; ${entries} -exec mv -t ${data}.kept {} +; mv ${birth} ${birth}.kept`,
+      );
+      return () =>
+        restartedWith(
+          node,
+          `${entries} -exec rm -r {} +; mv ${data}.kept/* ${data}; rmdir ${data}.kept; mv ${birth}.kept ${birth}`,
+        );
+    },
+  },
+  certificatesExpire: {
+    cause: 'certificatesExpired',
+    isEverywhere: true,
+    failsClient: true,
+    prepare: async ({ testbed }) => {
+      const endUnixMs = Date.now() + EXPIRES_AFTER_MS;
+      const renew = async (node: TestbedNode) => {
+        const leaf = clientApiLeaf(node.nodeId, node.host.address);
+        // The trouble `clockStep` may have left the node's clock ahead.
+        await node.host.root(`echo +0 > ${CLOCK_FILE}`);
+        await install(node, 'client', await issue(testbed.authority, leaf, endUnixMs - LEAF_MS));
+      };
+      await Promise.all(testbed.nodes.map(renew));
+      await testbed.witness.served();
+      await sleep(endUnixMs - Date.now() - LEAD_MS);
+    },
+    make: async ({ testbed: { nodes } }) => {
+      // The client's connections last that long.
+      await sleep(3000);
+      return () => Promise.all(nodes.map((node) => reinstall(node)()));
+    },
+  },
+} as const satisfies Record<string, Trouble>;

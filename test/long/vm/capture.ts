@@ -1,0 +1,30 @@
+/** With SYNOD_CAPTURE=1, keeps what the guest's kernel and tools print, for the unit tests. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { END_OF_ANSWER, STORAGE_SHELL } from '../../../cluster-node/contract/storage-tools.ts';
+import { shellQuote } from '../../../electron/engine/hosts/ssh/basics/shell-command.ts';
+import { root } from '../../fixtures/built.ts';
+import type { Machine } from './machine.ts';
+
+const FILES = `/proc/{mdstat,diskstats,spl/kstat/zfs/*/state} /sys/class/net/bonding_masters
+  /sys/class/block/*/{dev,partition,serial,dm/{name,uuid},device/{state,model,serial,vpd_pg80},md/dev-*/state}
+  /sys/fs/btrfs/*-*/{label,devinfo/*/{missing,replace_target,error_stats}}
+  /sys/class/net/[be]*/{flags,carrier,speed,statistics/[rt]x_errors,bonding/slaves,bonding_slave/mii_status}`;
+/** Only their names matter. */
+const LINKS = '/sys/class/block/*/slaves/* /sys/fs/btrfs/*-*/{devices/*,allocation/data/raid*} /sys/class/net/*/device';
+
+/** Each line is a path, a colon, and a line of that file. */
+export async function capture(machine: Machine, name: string): Promise<void> {
+  if (!process.env['SYNOD_CAPTURE']) return;
+  const text = await machine.sh(`set +e; shopt -s nullglob
+    grep -asH '' ${FILES.replaceAll('\n', '')} | tr -c '\\n -~' '?'
+    printf '%s:\\n' ${LINKS}
+    grep -H /srv/data /proc/self/mountinfo
+    grep -H DEVNAME /sys/dev/block/*/uevent
+    grep -HE 'ID_FS_(TYPE|LABEL)=' /run/udev/data/b*
+    grep -sHE '^(size|c_min) ' /proc/spl/kstat/zfs/arcstats
+    for tool in dmsetup zpool btrfs; do
+      echo $tool | sh -c ${shellQuote(STORAGE_SHELL)} | grep -Hv --label=/$tool ${END_OF_ANSWER}
+    done; true`);
+  writeFileSync(join(root, 'cluster-node/hardware/devices/captures', `${name}.txt`), text);
+}

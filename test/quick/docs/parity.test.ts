@@ -1,0 +1,98 @@
+/** The console and the command line can do the same. Each call or action that only one of them uses is listed here, with the reason. */
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { faultKinds } from '../../../cluster-node/contract/fault-kinds.ts';
+import { accessChangeSchema } from '../../../electron/contract/access.ts';
+import { actionSchema } from '../../../electron/contract/actions.ts';
+import { contract } from '../../../electron/contract/contract.ts';
+import { actionKinds } from '../../../electron/engine/changes/actions/registry.ts';
+
+const root = join(import.meta.dirname, '../../..');
+
+/** The same thing by different calls, usually because a screen follows what a command reads once. */
+const equivalents: readonly (readonly [console: string, commandLine: string])[] = [
+  ['health.changes', 'health.list'],
+  ['incidents.changes', 'incidents.list'],
+  ['journal.watch', 'nodes.log'],
+  ['journal.page', 'nodes.log'],
+  ['history.live', 'history.query'],
+  ['events.watch', 'incidents.happenings'],
+  ['fleet.changes', 'fleet.get'],
+  ['fleet.changes', 'operations.get'],
+  ['fleet.changes', 'lab.status'],
+  ['hosts.change', 'hosts.setWay'],
+  ['clusters.apply', 'clusters.create'],
+  ['nodesStart', 'nodeStart'],
+];
+
+const onlyInTheConsole: Readonly<Record<string, string>> = {
+  'actions.offers': 'for the command palette',
+  'backups.browse': 'a shell lists folders itself',
+  'console.about': 'about the engine behind the window',
+  'drills.grammar': 'completion in the editor',
+  'drills.live': 'charts of a running drill; the command prints its steps',
+  'history.faults': 'shades the charts',
+  'history.marks': 'labels the charts; the command line has the audit',
+  'incidents.journal': 'the merged journal of a period; the command line has it in a bundle',
+  'incidents.markRead': 'the bell',
+  'incidents.takeNews': 'desktop notifications',
+  'kv.activity': 'the chart above the list of changes',
+  'lab.load': "the trial's light load; the command line has `demo`",
+  'terminals.open': 'at a terminal, there is ssh',
+  'terminals.resize': 'at a terminal, there is ssh',
+  'terminals.taken': 'at a terminal, there is ssh',
+  'terminals.write': 'at a terminal, there is ssh',
+};
+
+const onlyOnTheCommandLine: Readonly<Record<string, string>> = {
+  'history.catalogue': 'the names of metrics, for queries; the console has fixed charts',
+  'history.export': 'OpenMetrics for promtool; the console saves each chart as CSV',
+  'history.setPrometheus': 'only `history query` reads from Prometheus',
+  'history.status': 'the size of the history file; the charts say what is missing',
+  'hosts.resolve': 'shows what the SSH configuration says of a name, before the host is added',
+  'kv.revisionAt': 'for --at; the console reads at a revision, and lists the time of each',
+  'probes.settle': 'a command that has just started the engine waits for its first probes',
+};
+
+const inNeither = {
+  'clusters.resume': 'released; it also continues a destruction, so the shells call clusters.apply',
+  'clusters.series': 'released; replaced by history.live',
+  'events.list': 'released; replaced by events.watch',
+};
+
+const calls = Object.entries(contract).flatMap(([group, own]) => Object.keys(own).map((name) => `${group}.${name}`));
+/** Forms and options for faults are derived from one description, so both have all of them. */
+const actions = [...actionSchema.options, ...accessChangeSchema.options]
+  .map(({ shape }): string => shape.kind.value)
+  .filter((kind) => !faultKinds.some((fault) => fault === kind));
+
+function usedIn(pattern: string): Set<string> {
+  const files = globSync(pattern, { cwd: root }).filter((file) => !file.includes('.test.'));
+  const source = files.map((file) => readFileSync(join(root, file), 'utf8').replace(/\n\s*\./g, '.')).join('\n');
+  const isCalled = (call: string) => new RegExp(`\\.${call}(\\(|\\.(\\w+Options|call)\\b)`).test(source);
+  const isMade = (kind: string) => new RegExp(`(\\bkind: [^,;\\n]*|request\\()'${kind}'`).test(source);
+  return new Set([...calls.filter(isCalled), ...actions.filter(isMade)]);
+}
+
+const inConsole = usedIn('app/**/*.{ts,tsx}');
+const onCommandLine = usedIn('electron/cli/**/*.ts');
+const all = [...calls, ...actions].sort();
+const listed = (reasons: object) => Object.keys(reasons).sort();
+
+it('the command line can do what the console can', () => {
+  const has = (name: string) => onCommandLine.has(name) || equivalents.some(([one]) => one === name);
+  expect(all.filter((name) => inConsole.has(name) && !has(name))).toEqual(listed(onlyInTheConsole));
+});
+
+it('the console can do what the command line can', () => {
+  // The command palette has every action that the engine offers.
+  const has = (name: string) =>
+    inConsole.has(name) || name in actionKinds || equivalents.some(([, other]) => other === name);
+  expect(all.filter((name) => onCommandLine.has(name) && !has(name))).toEqual(listed(onlyOnTheCommandLine));
+});
+
+it('equivalent calls are really used, and so is every other call', () => {
+  expect(equivalents.filter(([one, other]) => !inConsole.has(one) || !onCommandLine.has(other))).toEqual([]);
+  expect(all.filter((name) => !inConsole.has(name) && !onCommandLine.has(name))).toEqual(listed(inNeither));
+});

@@ -1,0 +1,21 @@
+/** The runbooks of the contract are the pages of the manual, and all have one form. test/system/runbooks runs their commands. */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { runbookSchema, runbookTitles } from '../../../cluster-node/contract/runbooks.ts';
+import { sectionsOf, textOf } from '../../fixtures/runbooks/page.ts';
+
+it('each page has a name in the contract', () => {
+  const pages = readdirSync(join(import.meta.dirname, '../../../docs/runbooks'));
+  expect(pages.toSorted()).toEqual(runbookSchema.options.map((name) => `${name}.md`).toSorted());
+});
+
+it.each(runbookSchema.options)('%s says how it looks, what to do and how to check', (runbook) => {
+  expect(textOf(runbook).match(/^##? .*/gm)).toEqual([
+    `# ${runbookTitles[runbook]}`,
+    '## How it looks',
+    '## What to do',
+    '## How to check',
+  ]);
+  expect(sectionsOf(runbook).at(-1)?.commands).not.toEqual([]);
+});

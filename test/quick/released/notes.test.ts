@@ -1,0 +1,229 @@
+/**
+ * The small notes on hosts, in the formats of 0.2.0 unless a later release is named. Most readers take a note that they
+ * cannot parse for a missing one, so an upgrade would lose it in silence. Add notes here, and never change one.
+ */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, test } from 'vitest';
+import { alertSchema } from '../../../cluster-node/alerts/alert.ts';
+import { backupNoteSchema } from '../../../cluster-node/contract/backups.ts';
+import { readKeptDevices } from '../../../cluster-node/hardware/devices/read-devices.ts';
+import { keptDrivesSchema } from '../../../cluster-node/hardware/known-drives.ts';
+import { TurnNote } from '../../../cluster-node/maintenance/turn-note.ts';
+import { readDiskExits } from '../../../cluster-node/recorder/disk-exits.ts';
+import { KnownDisks } from '../../../cluster-node/runtime/members/known-disks.ts';
+import { Checksums } from '../../../cluster-node/runtime/state/checksums.ts';
+import { LogNotes } from '../../../cluster-node/runtime/state/log-notes.ts';
+import { readBirth } from '../../../cluster-node/storage/birth.ts';
+import { parseKnownDisks, parseQuarantine } from '../../../cluster-node/storage/notes.ts';
+import { refuseSuperseded, SupersededError } from '../../../cluster-node/storage/superseded.ts';
+import { readDowntime } from '../../../cluster-node/supervisor/downtime-note.ts';
+import { ownerIn } from '../../../electron/engine/changes/record/lock-file.ts';
+
+const AT = 1_798_442_248_377;
+const folder = mkdtempSync(join(tmpdir(), 'sy-notes-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const fromFile = (read: (path: string) => Promise<unknown>) => (text: string) => {
+  const path = join(folder, 'note.json');
+  writeFileSync(path, text);
+  return read(path);
+};
+
+/** Each reader returns all that its note holds. */
+const notes: Record<string, { note: object; read: (text: string) => unknown }> = {
+  'born.json': {
+    note: { nodeId: 'n-hwtmxjes', incarnation: '0613a22d98812115', bornAtUnixMs: AT },
+    read: fromFile(readBirth),
+  },
+  'quarantine.json': {
+    note: { trustedUpTo: 1024, reason: 'its state differs', atUnixMs: AT, count: 1, isOver: false },
+    read: parseQuarantine,
+  },
+  'disk-exits.json': { note: [{ exitReason: 'diskFailed', atUnixMs: AT }], read: fromFile(readDiskExits) },
+  'downtime.json': {
+    note: {
+      faultId: 'f-00000001',
+      fault: { kind: 'kill' },
+      node: { pid: 28068, startTime: '123450', bootId: 'cfa83eae' },
+      fromMs: 0,
+      untilMs: Number.MAX_SAFE_INTEGER,
+    },
+    read: fromFile(readDowntime),
+  },
+  'an entry of alerts.json': {
+    note: {
+      key: 'noQuorum',
+      round: 1,
+      sightings: 3,
+      condition: 'noQuorum',
+      title: 'shop has no quorum',
+      pastTitle: 'shop had no quorum',
+      text: 'It accepts no writes.',
+      where: 'shop',
+      nodeIds: ['n-hwtmxjes'],
+      openedBy: 1,
+      sinceUnixMs: AT,
+      endedAtUnixMs: null,
+      relapses: 0,
+      missedSinceUnixMs: null,
+      wasCutOff: false,
+      audience: ['chat'],
+      told: { chat: { round: 1, of: 'beginning', atUnixMs: AT } },
+    },
+    read: (text) => alertSchema.parse(JSON.parse(text)),
+  },
+  'drives.json': {
+    note: {
+      formatVersion: 1,
+      drives: [
+        {
+          drive: {
+            device: '/dev/sda',
+            type: 'sat',
+            protocol: 'ATA',
+            model: 'Example',
+            serial: 'S1',
+            capacityBytes: 1e12,
+            powerOnHours: 100,
+            celsius: 30,
+            isFlash: true,
+            passed: true,
+            attributes: [],
+            unknown: null,
+          },
+          baseline: { atUnixMs: AT, values: { '5': 0 } },
+          isSilent: false,
+        },
+      ],
+    },
+    read: (text) => keptDrivesSchema.parse(JSON.parse(text)),
+  },
+  'the note of a scheduled backup': {
+    note: {
+      name: 'shop.c-ywgtld73.20261228T071754.289Z.backup.age',
+      clusterName: 'shop',
+      clusterId: 'c-ywgtld73',
+      nodeName: 'node-1',
+      createdAtUnixMs: AT,
+      isEncrypted: true,
+      revision: 4,
+      snapshotBytes: 1045,
+      fileBytes: 1563,
+      fileSha256: '00b0234eb1cc8373744588edc26c8e7efa5c8dfe80a3c71f235a7ab95478c611',
+    },
+    read: (text) => backupNoteSchema.parse(JSON.parse(text)),
+  },
+};
+
+test.for(Object.entries(notes))('%s is read whole', async ([, { note, read }]) => {
+  expect(await read(JSON.stringify(note))).toMatchObject(note);
+});
+
+test('peers.json passes its checksum', () => {
+  const disks = {
+    2: { incarnation: 'ce80f344d82599c2', syncedUpTo: 28 },
+    3: { incarnation: '7835cd65e5d17542', syncedUpTo: 28 },
+  };
+  expect(parseKnownDisks(JSON.stringify({ disks, crc: 3_019_544_973 }))).toMatchObject(disks);
+});
+
+test.for([
+  ['0.2.0', {}],
+  ['0.3.0', { isStop: true }],
+] as const)('maintenance.json of %s still holds its turn', ([, added]) => {
+  const turn = { turnId: 'granted', nodeId: 'n-hwtmxjes', remainingMs: 60_000, ...added };
+  const note = new TurnNote({
+    kept: JSON.stringify({ atUnixMs: AT, turn, ended: ['over'] }),
+    write: async () => {},
+    isMember: () => true,
+    monotonicMs: () => 0,
+    unixMs: () => AT,
+  });
+  expect(note.turn).toMatchObject(turn);
+  expect(note.hasEnded('over')).toBe(true);
+});
+
+test('the lock of an operation names its owner', () => {
+  const owner = {
+    who: 'ops@desk',
+    consoleId: 'k-00000001',
+    operationId: 'o-00000001',
+    title: 'Apply',
+    sinceUnixMs: AT,
+  };
+  const lock = {
+    formatVersion: 1,
+    bootId: 'cfa83eae',
+    expiresUptimeSeconds: 190,
+    ttlSeconds: 90,
+    holder: 'h',
+    token: 't',
+  };
+  expect(ownerIn(JSON.stringify({ ...lock, owner }))).toMatchObject(owner);
+});
+
+describe('0.3.0', () => {
+  const write = (name: string, content: string | Buffer) => writeFileSync(join(folder, name), content);
+  const logNotes = new LogNotes(folder, { warn: () => undefined });
+
+  test('an entry of alerts.json keeps its finding and cause', () => {
+    const added = { finding: 'noQuorum', cause: 'diskFull', recurredAtUnixMs: AT };
+    expect(alertSchema.parse({ ...notes['an entry of alerts.json']?.note, ...added })).toMatchObject(added);
+  });
+
+  test('differs-at and differs-from say where logs have parted', async () => {
+    write('differs-at', '17\n');
+    write('differs-from', '2 17\n3 19\n');
+    expect(await logNotes.readOddAt()).toBe(17);
+    expect(Object.fromEntries(await logNotes.readDiffering())).toEqual({ 2: 17, 3: 19 });
+  });
+
+  test('checksums reaches back before the snapshot', async () => {
+    write('checksums', Buffer.from('0000401bc5e8e2410000000000001c400000000000488f400000000000489f40', 'hex'));
+    const checksums = new Checksums();
+    checksums.begin(8, 2002, await logNotes.readChecksums());
+    expect(checksums.at(7)).toBe(1001);
+  });
+
+  test('known-disks.latest gives away an older copy of a disk', async () => {
+    write('peers.json', '{"disks":{"2":{"incarnation":"ce80f344d82599c2","syncedUpTo":28}},"crc":3405209901}\n');
+    write(
+      'known-disks.latest',
+      '{"disks":{"2":{"incarnation":"ce80f344d82599c2","syncedUpTo":40}},"crc":3784273737}\n',
+    );
+    const disks = await KnownDisks.open(folder, (error) => expect.unreachable(String(error)));
+    expect(disks.follow(2, 39)).not.toBeNull();
+    expect(disks.follow(2, 40)).toBeNull();
+  });
+
+  test('superseded keeps the node from starting', async () => {
+    write('superseded', `c-ywgtld73/2/${AT}\n`);
+    await expect(refuseSuperseded(folder, 'c-ywgtld73')).rejects.toThrow(SupersededError);
+  });
+});
+
+test('devices.json of 0.4.0 is read whole', async () => {
+  const devices = {
+    dataDir: '/var/lib/synod/n-hwtmxjes/data',
+    layers: [
+      { depth: 0, kind: 'fileSystem', name: 'ext4', state: 'online' },
+      { depth: 1, kind: 'md', name: 'md0', state: 'rebuilding', detail: 'raid1', progressRatio: 0.25 },
+      { depth: 2, kind: 'drive', name: 'sda', state: 'missing', serial: 'S1' },
+      { depth: 2, kind: 'drive', name: 'sdb', state: 'unknown', why: 'it cannot be read' },
+    ],
+    cards: [
+      {
+        name: 'eth0',
+        link: 'up',
+        bond: 'bond0',
+        speed: 100,
+        bestSpeed: 1000,
+        errors: 7,
+        burst: { errors: 5, lastAtUnixMs: AT },
+      },
+    ],
+  };
+  expect(await fromFile(readKeptDevices)(JSON.stringify({ formatVersion: 1, devices }))).toMatchObject(devices);
+});

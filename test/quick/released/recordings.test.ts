@@ -1,0 +1,93 @@
+/** The recordings themselves, and what can be compared with them without running a command. */
+import { readFileSync } from 'node:fs';
+import type { Command } from 'commander';
+import { describe, expect, test } from 'vitest';
+import { createProgram } from '../../../electron/cli/program.ts';
+import { contract } from '../../../electron/contract/contract.ts';
+import { COMMIT_OF, RELEASES } from '../../fixtures/released-bundle.ts';
+import { type Call, readCalls } from '../../fixtures/released/calls.ts';
+import { breaksOf, outcomeOf } from '../../fixtures/released/outcome.ts';
+import { readRecording } from '../../fixtures/released/recordings.ts';
+import { callsIn, newlyNeededIn } from '../../fixtures/released/surface.ts';
+
+/** Hidden options count, and so do those of the commands above, which may stand anywhere in a call. */
+function commandsOf(command: Command, path = 'synod', above: readonly string[] = []): string[] {
+  const options = [...above, ...command.options.map(({ long, required }) => `${long}${required ? ' <>' : ''}`)];
+  const below = command.commands.flatMap((one) => commandsOf(one, `${path} ${one.name()}`, options));
+  return [path, ...options.map((option) => `${path} ${option}`), ...below];
+}
+
+const today = new Set([...commandsOf(createProgram('0', {})), ...callsIn(contract)]);
+
+describe.for(RELEASES)('%s', (release) => {
+  const { surface, outcomes } = readRecording(release);
+  const calls = readCalls(release).filter((step) => 'name' in step);
+
+  test('has no command, option, contract call, input field or closed value that is gone', () => {
+    expect(surface.filter((entry) => !today.has(entry))).toEqual([]);
+  });
+
+  test('has no contract call that needs a new field today', () => {
+    expect(newlyNeededIn(contract, surface)).toEqual([]);
+    const without = surface.filter((entry) => entry !== 'actions.run(faultId)');
+    expect(newlyNeededIn(contract, without)).toEqual(['actions.run(faultId)']);
+  });
+
+  test('is recorded for the calls of calls.txt', () => {
+    expect(outcomes.map(({ call }) => call)).toEqual(calls.map(({ name }) => name));
+  });
+
+  test('has no command without a line in calls.txt', () => {
+    const commands = surface.filter((entry) => /^synod( [a-z][a-z-]*)+$/.test(entry));
+    const lines = calls.map(({ words }) => `synod ${words.join(' ')} `);
+    expect(commands.filter((command) => !lines.some((line) => line.startsWith(`${command} `)))).toEqual([]);
+  });
+});
+
+describe("this tree's version", () => {
+  const read = (name: string) => readFileSync(new URL(`../../../${name}`, import.meta.url), 'utf8');
+  const { version } = JSON.parse(read('package.json')) as { version: string };
+  const versions = [...Object.keys(COMMIT_OF), version];
+
+  test('is above every released one', () => {
+    expect(version).toMatch(/^\d+\.\d+\.\d+$/);
+    expect(versions).toEqual([...new Set(versions)].sort(new Intl.Collator('en', { numeric: true }).compare));
+  });
+
+  test('heads the changelog, and the released ones follow', () => {
+    expect(read('CHANGELOG.md').match(/(?<=^## )\S+/gm)).toEqual(versions.toReversed());
+  });
+});
+
+describe('the comparison', () => {
+  const result = { ok: true, took: 5, last: { state: 'done' }, nodes: [{ name: 'a', standing: 'voter' }] };
+  const breaks = (change: object, marks: Call['marks'] = [], exitCode = 0) => {
+    const call = { name: 'a call', words: [], stdin: null, marks };
+    const outcome = (printed: object, code: number) =>
+      outcomeOf({ call, exitCode: code, stdout: JSON.stringify(printed), stderr: '' });
+    return breaksOf(outcome(result, 0), outcome({ ...result, ...change }, exitCode), call);
+  };
+
+  test('allows new fields and other values', () => {
+    expect(breaks({ took: 6, more: 1, nodes: [{ name: 'b', standing: 'voter', more: 1 }] })).toEqual([]);
+  });
+
+  test.for([
+    [{ took: undefined }, 'took is missing'],
+    [{ took: '5' }, 'took number is string'],
+    [{ last: { state: 'over' } }, "last.state 'done' is 'over'"],
+    [{ nodes: [{ standing: 'voter' }] }, 'nodes[].name is missing'],
+  ] as const)('finds %j, also in a measurement', ([change, found]) => {
+    expect([breaks(change), breaks(change, ['measured'])]).toEqual([[found], [found]]);
+  });
+
+  test.for([
+    [{ last: null }, 'last object is null'],
+    [{ nodes: [] }, 'nodes[] is missing'],
+    [{ nodes: [{ name: 'a', standing: 'learner' }] }, "nodes[].standing 'voter' is 'learner'"],
+  ] as const)('finds %j, except in a measurement', ([change, found]) => {
+    expect([breaks(change), breaks(change, ['measured'])]).toEqual([[found], []]);
+  });
+
+  test('finds another exit code', () => expect(breaks({}, ['measured'], 1)).toEqual(['exit code 0 is 1']));
+});

@@ -1,0 +1,244 @@
+/**
+ * Shows for each row of the judge's table which observers can raise it: a console, a flight record, and the nodes that
+ * send alerts. All three get the same trouble, as the nodes' samples. Each gap has its reason.
+ */
+import { expect, it } from 'vitest';
+import { reportedEvidence } from '../../../cluster-node/alerts/findings.ts';
+import { vitalsOf } from '../../../cluster-node/alerts/report.ts';
+import { type AlarmKind, stops } from '../../../cluster-node/contract/alarms.ts';
+import { recordedSampleSchema } from '../../../cluster-node/contract/recording.ts';
+import type { NodeSample } from '../../../cluster-node/contract/sample.ts';
+import { probeFigure, type ServingReport, servingFigures } from '../../../cluster-node/contract/serving.ts';
+import { type ConditionName, conditionNames, conditions, judge } from '../../../cluster-node/judgement/judge.ts';
+import { isAlerted } from '../../../electron/engine/changes/alerts/rules.ts';
+import { node as recordingOf } from '../../../electron/engine/incidents/causes/pure/records-under-test.ts';
+import type { NodeMoment } from '../../../electron/engine/incidents/tracking/pure/node-player.ts';
+import { recordedEvidence } from '../../../electron/engine/incidents/tracking/pure/recorded-evidence.ts';
+import { clusterStatusOf } from '../../../electron/engine/monitoring/status/cluster-status.ts';
+import type { NodeObservation, ObservedCluster } from '../../../electron/engine/monitoring/status/observed-cluster.ts';
+import {
+  type Change,
+  faultExample,
+  NOW,
+  observedExample,
+} from '../../../electron/engine/monitoring/status/observed-example.ts';
+import { verdictOf } from '../../../electron/engine/monitoring/status/verdict.ts';
+
+interface Example {
+  /** The differences of the three nodes from healthy ones. The first leads. */
+  readonly nodes?: readonly Change[];
+  /** What a console knows besides. */
+  readonly known?: (observed: ObservedCluster) => Partial<ObservedCluster>;
+  readonly hasStoodStill?: true;
+  readonly gaps?: Partial<Record<keyof typeof observers, string>>;
+}
+
+const quiet: ServingReport = { probes: [], servedMsAgo: 0, refusal: null, refusesPuts: false, stalledMs: 0 };
+const smart = { readAtUnixMs: null, drives: 0, unknown: null, isOverdue: false };
+const all = (change: Change) => [change, change, change];
+const third = (change: Change) => [{}, {}, change];
+const says = (sample: Partial<NodeSample>): Change => ({ sample });
+const serving = (changes: Partial<ServingReport>) => says({ serving: { ...quiet, ...changes } });
+const probing = (states: Record<number, 'ok' | 'dropped'>) =>
+  serving({ probes: Object.entries(states).map(([to, state]) => ({ memberSlot: Number(to), state })) });
+const under = (kind: AlarmKind): Example => {
+  const activeAlarms = [{ kind, text: 'it hurts' }];
+  return { nodes: third(says({ activeAlarms, votes: !stops(activeAlarms, 'votes') })) };
+};
+const electing = says({ role: 'follower', believedLeader: 0 });
+const alone = says({ role: 'follower', believedLeader: 0, quorumConnected: false, peers: [] });
+const stopped: Change = { sample: false, service: { state: 'stopped', pid: null } };
+const unheard: Change = { ageMs: 60_000 };
+const lockedOut = (failure: 'expired' | 'revoked') => ({
+  nodes: [serving({ lockedOut: [{ client: 'shop', failure }] })],
+});
+const thirdHost =
+  (change: object) =>
+  ({ hosts }: ObservedCluster) => ({
+    hosts: new Map(hosts).set('h-00000003', { name: 'host-3', agentConnected: true, ...change }),
+  });
+
+const LASTS = 'It lasts until somebody mends it, so the next console sees it live.';
+const SILENT = 'To its peers it is `nodeSilent`.';
+const UNRECORDED = 'A node that does not run or cannot be asked has no record.';
+const ofConsole = { record: "It is about a console's own sight or work.", nodes: 'Likewise.' };
+const expiring = (expireAtUnixMs: number): Example => ({
+  nodes: [says({ certificates: { digest: '', expireAtUnixMs } })],
+  known: () => ({ certificatesExpireAtUnixMs: expireAtUnixMs }),
+  gaps: { record: LASTS },
+});
+const backup = (condition: 'backupFailed' | 'backupOverdue'): Example => ({
+  nodes: [
+    says({
+      backups: {
+        lastAtUnixMs: null,
+        lookedAtUnixMs: NOW,
+        isSettled: false,
+        trouble: { condition, text: '', nextStep: '' },
+      },
+    }),
+  ],
+  gaps: { record: LASTS },
+});
+
+const examples: Record<ConditionName, Example> = {
+  noQuorum: { nodes: [alone, stopped, stopped] },
+  noLeader: { nodes: all(electing) },
+  notCommitting: { nodes: [serving({ stalledMs: 9000 })] },
+  putsRefused: { nodes: all(serving({ refusesPuts: true })) },
+  clientsNotServed: { nodes: all(serving({ writesTimeOutForMs: 9000 })) },
+  certificatesExpired: expiring(NOW - 1),
+  notInService: {
+    nodes: all(stopped),
+    known: ({ cluster }) => ({ cluster: { ...cluster, lifecycle: 'destroying' } }),
+    gaps: ofConsole,
+  },
+  consoleSlow: { nodes: all(unheard), known: () => ({ isConsoleSlow: true }), gaps: ofConsole },
+  silence: { nodes: all(unheard) },
+  diskFull: under('diskFull'),
+  alarmStopsVotes: under('logDiffers'),
+  alarmStopsPuts: under('memoryShort'),
+  alarmActivated: under('activated'),
+  nodeDown: { nodes: third({ sample: false, service: { state: 'failed', pid: null } }), gaps: { nodes: SILENT } },
+  nodeFrozen: { nodes: third({ sample: false, answeredPid: 103 }), gaps: { nodes: SILENT } },
+  nodeStopped: { nodes: third(stopped), gaps: { nodes: SILENT } },
+  diskHangs: { nodes: third({ isDiskHanging: true, sample: { writePendingMs: 9000 } }) },
+  nodeMissing: {
+    nodes: third(unheard),
+    known: thirdHost({ foundNodeIds: [] }),
+    gaps: { record: UNRECORDED, nodes: SILENT },
+  },
+  nodeSilent: { nodes: third(unheard), gaps: { record: UNRECORDED } },
+  nodeUnreported: { nodes: third({ sample: false, service: { state: 'unknown' } }), gaps: ofConsole },
+  namesUnresolved: under('nameUnresolved'),
+  nodeCutOff: { nodes: third(alone) },
+  nodeIsolated: { nodes: all(alone) },
+  nodeAstray: { nodes: third(electing) },
+  nodeStarting: { nodes: third({ sample: false }), gaps: { record: UNRECORDED, nodes: SILENT } },
+  nodeStalls: { hasStoodStill: true, gaps: { console: 'It sees `nodeFrozen` while that lasts.', record: 'Likewise.' } },
+  linePoor: { nodes: [probing({ 2: 'ok' }), probing({ 1: 'ok' }), probing({ 1: 'dropped', 2: 'dropped' })] },
+  portBlocked: { nodes: [probing({ 3: 'dropped' })] },
+  alarm: under('snapshotFailed'),
+  diskSlow: {
+    nodes: third({
+      slowSyncMs: 3000,
+      sample: { slowSyncMs: 3000, fsyncLatency: { p50Ms: 3000, p99Ms: 3000, count: 1 } },
+    }),
+  },
+  nodeUnwatched: { nodes: third({ ...unheard, isHeard: true }) },
+  hostBad: {
+    nodes: [
+      says({
+        host: { smart, findings: [{ part: 'array', level: 'bad', subject: 'array md0', text: '', nextStep: '' }] },
+      }),
+    ],
+    gaps: { record: 'replay.ts opens it from the recorded findings, for the host and not for the node.' },
+  },
+  hostBusy: { nodes: third({ isHostBusy: true, sample: { host: { smart, findings: [], isBusy: true } } }) },
+  quotaNearlyFull: {
+    nodes: [says({ store: { bytes: 95, quotaBytes: 100 } })],
+    gaps: { record: LASTS },
+  },
+  clientsImpaired: lockedOut('expired'),
+  clientsFail: lockedOut('expired'),
+  faultInjected: {
+    nodes: [says({ faults: [{ faultId: 'f-00000001', remainingMs: 5000 }] })],
+    known: () => ({ faults: [faultExample([[1], [2]])] }),
+    gaps: { record: "replay.ts takes faults from the console's own list." },
+  },
+  unstable: {
+    known: () => ({ trends: { slowCommits: null, recurring: ['It had no quorum'] } }),
+    gaps: { record: 'recurrence.ts adds up the spells after the judge.', nodes: 'Likewise.' },
+  },
+  noMargin: { nodes: third(stopped) },
+  votersMissing: { nodes: third(stopped) },
+  formerMembersRun: {
+    known: ({ members }) => ({
+      leaving: members.map((one) => ({ ...one, nodeId: 'n-former00', former: { hasStoodDown: false } })),
+    }),
+    gaps: ofConsole,
+  },
+  slowCommits: {
+    known: () => ({ trends: { slowCommits: { worstMs: 900, usualMs: 4 }, recurring: [] } }),
+    gaps: {
+      record: 'replay.ts adds it from the trend.',
+      nodes: "Its thresholds are a console's, and it sends no alert.",
+    },
+  },
+  changeUnfinished: { known: ({ cluster }) => ({ cluster: { ...cluster, lifecycle: 'destroying' } }), gaps: ofConsole },
+  backupFailed: backup('backupFailed'),
+  backupOverdue: backup('backupOverdue'),
+  certificatesExpiring: expiring(NOW + 1000),
+  clientRevoked: lockedOut('revoked'),
+};
+
+function recorded(sample: NodeSample) {
+  const { serving: report = quiet, memberSlot, believedLeader, leaderBallot } = sample;
+  return recordedSampleSchema.parse({
+    atUnixMs: NOW,
+    spanMs: 1000,
+    believedLeader,
+    leaderBallot,
+    hasQuorum: Number(sample.quorumConnected),
+    fsyncP50Ms: sample.fsyncLatency.p50Ms,
+    longestSyncMs: sample.writePendingMs,
+    cpuWaitMs: sample.host?.isBusy ? 900 : 0,
+    ...servingFigures(report, memberSlot),
+    peers: sample.peers.map((peer) => ({
+      ...peer,
+      silentMs: peer.heardMsAgo,
+      probe: probeFigure(report.probes, peer.memberSlot),
+    })),
+  });
+}
+
+const currentSample = ({ sample, observedAtUnixMs }: NodeObservation) =>
+  NOW - observedAtUnixMs < 1000 ? sample : null;
+
+function momentOf(observation: NodeObservation, at: number): NodeMoment {
+  const sample = currentSample(observation);
+  const { service, answeredPid } = observation;
+  const way =
+    service.state === 'stopped' || service.state === 'failed' ? service.state : answeredPid === null ? null : 'paused';
+  return {
+    node: recordingOf(at + 1),
+    sample: sample && recorded(sample),
+    isStill: false,
+    absence: way && { way, text: '' },
+    alarms: sample?.activeAlarms ?? [],
+  };
+}
+
+const observers = {
+  console: (observed: ObservedCluster) => verdictOf(clusterStatusOf(observed)),
+  record: ({ cluster, observations }: ObservedCluster) =>
+    judge({
+      cluster,
+      atUnixMs: NOW,
+      ...recordedEvidence([...observations.values()].map(momentOf), { facts: cluster, cluster: { nodes: [] } }),
+    }),
+  nodes({ cluster, members, observations }: ObservedCluster, { hasStoodStill }: Example) {
+    const samples = [...observations.values()].flatMap((one) => currentSample(one) ?? []);
+    return judge(
+      reportedEvidence({
+        cluster,
+        self: 1,
+        members: members.map((one) => ({ ...one, role: 'voter' })),
+        reports: new Map(samples.map((one) => [one.memberSlot, vitalsOf(one, cluster.electionTimeoutMs)])),
+        hasStoodStill: hasStoodStill ?? false,
+        atUnixMs: NOW,
+      }),
+    );
+  },
+};
+
+it.each(conditionNames)('%s', (name) => {
+  const example = examples[name];
+  const { nodes = [], known, gaps = {} } = example;
+  const plain = observedExample({ voters: 3, change: Object.fromEntries(nodes.map((change, at) => [at + 1, change])) });
+  const blind = Object.entries(observers).flatMap(([observer, look]) =>
+    look({ ...plain, ...known?.(plain) }, example).findings.some(({ condition }) => condition === name) ? [] : observer,
+  );
+  expect(blind).toEqual(Object.keys(gaps));
+  expect(isAlerted(name)).toBe(conditions[name].incident !== undefined && !blind.includes('nodes'));
+});

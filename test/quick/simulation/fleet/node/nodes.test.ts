@@ -1,0 +1,224 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { expect, onTestFinished, test } from 'vitest';
+import type { SnapshotResponse } from '../../../../../cluster-node/contract/etcd/rpc.ts';
+import type { Generation } from '../../../../../cluster-node/contract/generation.ts';
+import { STOP_TURN_MS, TURN_CALL_MS } from '../../../../../cluster-node/contract/maintenance.ts';
+import { diskSurveySchema } from '../../../../../cluster-node/contract/salvage.ts';
+import { snapshotRevisionIn } from '../../../../../cluster-node/contract/snapshot-preamble.ts';
+import { Scheduler } from '../../../../../cluster-node/simulator/scheduler.ts';
+import { EtcdClient } from '../../../../../electron/engine/hosts/etcd/client.ts';
+import { healthOf } from '../../../../../electron/engine/monitoring/status/cluster-health.ts';
+import { nodeIdOf } from '../../../../../electron/engine/monitoring/status/observed-example.ts';
+import { VirtualTime } from '../../../../simulation/fleet/virtual/virtual-time.ts';
+import { Clients } from '../../../../simulation/fleet/node/clients.ts';
+import {
+  CLUSTER,
+  KEYS,
+  memberOf,
+  NodesUnderTest,
+  placeOf,
+} from '../../../../simulation/fleet/node/nodes-under-test.ts';
+import { build, entries, survey } from '../../../../simulation/fleet/node/salvage.ts';
+
+const SLOTS = [1, 2, 3];
+const SETTLE_MS = 6000;
+const CONSOLE = { isReachable: true, isAlive: () => true };
+
+async function startThree(seed: number) {
+  const fleet = new NodesUnderTest(new VirtualTime(new Scheduler(seed)));
+  for (const slot of SLOTS) await fleet.install(slot);
+  for (const slot of SLOTS) await fleet.call(slot, 'start', {});
+  await fleet.wait(SETTLE_MS);
+  const clients = new Clients(fleet.nodes, CLUSTER.name);
+  const leader = fleet.status().leader?.memberSlot ?? 0;
+  return { fleet, clients, leader, followers: SLOTS.filter((slot) => slot !== leader) as [number, number] };
+}
+
+type Started = Awaited<ReturnType<typeof startThree>>;
+
+async function threeNodes(): Promise<Started> {
+  const started = await startThree(1);
+  onTestFinished(() => started.fleet.time.restore());
+  return started;
+}
+
+/** Begins a generation on node 1 alone, with what its disk holds, while the others are in another zone. */
+async function recoverOnFirst({ fleet }: Started, more: Partial<Generation>): Promise<void> {
+  fleet.machine(2).zone = fleet.machine(3).zone = 1;
+  await fleet.call(1, 'stop', {});
+  const { files } = fleet.machine(1);
+  const source = placeOf(1);
+  const found = diskSurveySchema.parse(survey(files, source));
+  const folder = mkdtempSync(join(tmpdir(), 'synod-salvage-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const [values, to] = [join(folder, 'entries'), join(folder, 'seed')];
+  const slots = [...found.chosen, ...found.accepted];
+  writeFileSync(values, entries(files, source, slots));
+  const seed = await build({ snapshot: null, entries: [values], empty: [], upTo: slots.at(-1)?.upTo ?? 0, to });
+  const generation = { number: 2, startedAtUnixMs: Date.now(), nextMemberSlot: 4, takenBackTo: seed.slot, ...more };
+  files.remove(source.dataDir);
+  files.write(`${source.stateDir}/seed.snapshot`, readFileSync(to));
+  await fleet.install(1, {
+    members: [memberOf(1)],
+    generation,
+    seed: { ...seed, revisionBump: 1000, isPlanted: false },
+  });
+  await fleet.call(1, 'start', {});
+}
+
+test('the engine finds three nodes healthy, and all have what was acknowledged', async () => {
+  const { fleet, clients } = await threeNodes();
+  clients.addWriter({ everyMs: 500 });
+  await fleet.wait(10_000);
+  clients.stop();
+  await fleet.wait(2000);
+  expect(healthOf(fleet.status())).toMatchObject({ level: 'ok' });
+  expect(fleet.status().working).toEqual(SLOTS);
+  expect(clients.outages).toEqual([]);
+  expect(clients.acknowledged.length).toBeGreaterThan(10);
+  expect(SLOTS.flatMap((slot) => clients.missingAt(fleet.process(slot)))).toEqual([]);
+});
+
+test('a seed gives the same history twice, and another seed another', async () => {
+  const historyOf = async (seed: number) => {
+    const { fleet, clients, leader } = await startThree(seed);
+    try {
+      clients.addWriter({ everyMs: 500 });
+      clients.addLocker({ everyMs: 1000, leaseSeconds: 5 });
+      await fleet.call(leader, 'kill', {});
+      await fleet.wait(10_000);
+      return JSON.stringify([clients.acknowledged, clients.lockHolds, fleet.time.scheduler.events]);
+    } finally {
+      fleet.time.restore();
+    }
+  };
+  const first = await historyOf(7);
+  expect(await historyOf(7)).toBe(first);
+  expect(await historyOf(8)).not.toBe(first);
+});
+
+test('a leader hands over on request and when it stops, and a second stop is an outage', async () => {
+  const { fleet, clients, leader, followers } = await threeNodes();
+  const [target, third] = followers;
+  expect(await fleet.call(leader, 'transferLeadership', { target, timeoutMs: 3000 })).toMatchObject({
+    outcome: 'transferred',
+  });
+  await fleet.call(target, 'stop', {});
+  expect([leader, third]).toContain(fleet.process(third).glance().believedLeader);
+  clients.addWriter({ everyMs: 500 });
+  await fleet.wait(3000);
+  expect(clients.outages).toEqual([]);
+  await fleet.call(third, 'stop', {});
+  await fleet.wait(SETTLE_MS);
+  expect(clients.outages).toMatchObject([{ toMs: null }]);
+});
+
+test('the nodes grant one turn at a time', async () => {
+  const { fleet } = await threeNodes();
+  const wish = { timeoutMs: TURN_CALL_MS, forMs: STOP_TURN_MS, allowsDegraded: true, isStop: true } as const;
+  expect(await fleet.call(1, 'takeTurn', { ...wish, forNodeId: nodeIdOf(1) })).toMatchObject({ kind: 'done' });
+  expect(await fleet.call(2, 'takeTurn', { ...wish, forNodeId: nodeIdOf(2) })).toMatchObject({ kind: 'held' });
+});
+
+test('acknowledged writes and one holder of the lock outlast a loss of all power', async () => {
+  const { fleet, clients } = await threeNodes();
+  clients.addWriter({ everyMs: 20 });
+  for (let count = 0; count < 2; count++) clients.addLocker({ everyMs: 500, leaseSeconds: 5 });
+  await fleet.wait(3000);
+  for (const slot of SLOTS) fleet.nodes.on(fleet.machine(slot)).powerOff();
+  await fleet.wait(1000);
+  for (const slot of SLOTS) fleet.nodes.on(fleet.machine(slot)).boot();
+  await fleet.wait(20_000);
+  clients.stop();
+  await fleet.wait(2000);
+  expect(clients.outages).toMatchObject([{ toMs: expect.any(Number) }]);
+  expect(clients.missingAt(fleet.process(1))).toEqual([]);
+  expect(clients.lockHolds.length).toBeGreaterThan(1);
+  expect(clients.doubleHold()).toBeNull();
+});
+
+test('a node whose data is lost refuses to start, and without its note of birth its peers refuse it', async () => {
+  const { fleet } = await threeNodes();
+  await fleet.call(1, 'stop', {});
+  fleet.machine(1).files.remove(placeOf(1).dataDir);
+  await expect(fleet.call(1, 'start', {})).rejects.toMatchObject({ exitReason: 'dataRefused' });
+  fleet.machine(1).files.remove(placeOf(1).birth);
+  await fleet.call(1, 'start', {});
+  await fleet.wait(SETTLE_MS);
+  expect(fleet.process(2).glance().activeAlarms).toMatchObject([{ kind: 'peerDisk', memberSlot: 1 }]);
+  expect(fleet.status().working).toEqual([2, 3]);
+});
+
+test('a node under another authority reaches no peer', async () => {
+  const { fleet } = await threeNodes();
+  await fleet.install(1, {}, KEYS.other);
+  await fleet.call(1, 'restart', {});
+  await fleet.wait(SETTLE_MS);
+  expect(fleet.status().working).toEqual([2, 3]);
+});
+
+test("the engine's client writes, reads and takes a backup, with a certificate of the cluster only", async () => {
+  const { fleet } = await threeNodes();
+  const { time, nodes } = fleet;
+  const { openChannel } = EtcdClient;
+  onTestFinished(() => void (EtcdClient.openChannel = openChannel));
+  EtcdClient.openChannel = (endpoint, timeouts) => nodes.etcdChannel(CONSOLE, endpoint, timeouts);
+  const clientOf = (slot: number, { certificate: cert, key } = KEYS.own.operator) =>
+    new EtcdClient({ endpoint: `https://10.0.0.${slot}:2379`, tls: { ca: KEYS.own.authority.certificate, cert, key } });
+  const [first, second] = [clientOf(1), clientOf(2)];
+  await time.finish(first.put('greeting', 'hello'));
+  expect(Buffer.from((await time.finish(second.get('greeting')))?.value ?? []).toString()).toBe('hello');
+  const backup = await time.finish(buffer(Readable.from(second.snapshot()).map(({ blob }: SnapshotResponse) => blob)));
+  expect(snapshotRevisionIn(backup)).toBe(2);
+  const stranger = clientOf(1, KEYS.other.operator);
+  await expect(time.finish(stranger.get('greeting'))).rejects.toMatchObject({ kind: 'notSent' });
+});
+
+test('a recovered node has the salvaged writes, gives them to a new member, and supersedes the former ones', async () => {
+  const started = await threeNodes();
+  const { fleet, clients } = started;
+  clients.addWriter({ everyMs: 500 });
+  await fleet.wait(3000);
+  await recoverOnFirst(started, {});
+  await fleet.wait(SETTLE_MS);
+  expect(clients.acknowledged.at(-1)).toMatchObject({ generation: 2 });
+  const { generation } = fleet.process(1).node.config;
+  await fleet.install(4, { members: [memberOf(1)], joined: { contacts: [memberOf(1)] }, generation });
+  await fleet.call(4, 'start', {});
+  const change = { kind: 'addLearner', member: memberOf(4) } as const;
+  expect(await fleet.call(1, 'reconfigure', { change, timeoutMs: 5000 })).toMatchObject({ outcome: 'changed' });
+  clients.stop();
+  fleet.machine(2).zone = 0;
+  await fleet.wait(SETTLE_MS);
+  expect(clients.missingAt(fleet.process(4))).toEqual([]);
+  await expect(fleet.call(2, 'start', {})).rejects.toMatchObject({ exitReason: 'superseded' });
+});
+
+test('a generation that has not served holds back when the former majority returns', async () => {
+  const started = await threeNodes();
+  const { fleet, clients } = started;
+  await recoverOnFirst(started, { formerQuorum: 2 });
+  fleet.machine(2).zone = fleet.machine(3).zone = 0;
+  await fleet.wait(SETTLE_MS);
+  for (const _ of SLOTS) clients.addWriter({ everyMs: 500 });
+  await fleet.wait(SETTLE_MS);
+  expect(new Set(clients.acknowledged.map(({ generation }) => generation))).toEqual(new Set([1]));
+});
+
+test('the clients notice a lost write and a second holder when two generations serve', async () => {
+  const started = await threeNodes();
+  const { fleet, clients } = started;
+  await recoverOnFirst(started, {});
+  for (const zone of [0, 1]) {
+    const location = { isReachable: true, zone };
+    clients.addWriter({ everyMs: 500, location });
+    clients.addLocker({ everyMs: 500, leaseSeconds: 5, location });
+  }
+  await fleet.wait(2 * SETTLE_MS);
+  expect(clients.missingAt(fleet.process(1))).not.toEqual([]);
+  expect(clients.doubleHold()).not.toBeNull();
+});

@@ -1,0 +1,28 @@
+import { describe, expect, it } from 'vitest';
+import { outcomesOf, seenIn } from '../../../simulation/stories.ts';
+import { FORGETTING_CONTROLS } from '../../../simulation/forgetting/controls.ts';
+import { simulateForgetting } from '../../../simulation/forgetting/simulate-forgetting.ts';
+
+const SEEDS = 15;
+/** These bugs show only in a race. `npm run sim -- --forgetting --controls` says where, if a change moves them. */
+const FIRST_SEEDS: Partial<Record<string, number>> = {
+  'does not confirm under a new leader': 31,
+  'does not compare when idle': 84,
+};
+/** A node has accepted what another's decided log contradicts; one against one. */
+const RARE_SEEDS = [101, 32];
+
+describe('simulated disks that forget', () => {
+  it('let no replica serve that differs, are named, and raise no false alarm', () => {
+    const outcomes = outcomesOf(simulateForgetting, { firstSeed: 1, seeds: SEEDS });
+    outcomes.push(...[...RARE_SEEDS, ...Object.values(FIRST_SEEDS)].map((seed) => simulateForgetting(seed as number)));
+    expect(outcomes.filter(({ violation }) => violation !== null)).toEqual([]);
+    expect(Object.entries(seenIn(outcomes)).filter(([, seeds]) => seeds === 0)).toEqual([]);
+    expect(simulateForgetting(1)).toEqual(outcomes[0]);
+  });
+
+  it.each(Object.entries(FORGETTING_CONTROLS))('catch a node that %s', (name, control) => {
+    const seeds = { firstSeed: FIRST_SEEDS[name] ?? 1, seeds: SEEDS };
+    expect(outcomesOf((seed) => simulateForgetting(seed, control), seeds).at(-1)?.violation).not.toBeNull();
+  });
+});

@@ -1,0 +1,93 @@
+/** A pause ends whatever happens to those who began it, and is healed whenever that is asked for. The node is the stand-in. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { nodeLayout } from '../../../cluster-node/contract/host-layout.ts';
+import { isStopped } from '../../../cluster-node/supervisor/process-identity.ts';
+import { until } from '../../fixtures/until.ts';
+import type { AgentClient } from '../../fixtures/agent/agent-client.ts';
+import { HostHome } from './host-home.ts';
+
+const nodeId = 'n-test0001';
+const faultId = 'f-aaaaaaaa';
+const lease = { faultId, ttlMs: 60_000, fault: { kind: 'pause' } } as const;
+let home: HostHome;
+let agent: AgentClient;
+
+beforeEach(async () => {
+  home = new HostHome();
+  home.addNode(nodeId);
+  agent = await home.agent();
+  await agent.call('start', { nodeId });
+});
+afterEach(() => home.clear());
+
+const node = () => home.recorded(nodeId, 'node');
+const killHolder = () => process.kill(home.processes('pause')[0] as number, 'SIGKILL');
+
+it('is ended by the supervisor when its holder and the agent are killed', async () => {
+  await agent.call('injectFault', { nodeId, lease });
+  expect(isStopped(node())).toBe(true);
+  agent.process.kill('SIGKILL');
+  await agent.exited;
+  killHolder();
+  await until('the node goes on', () => !isStopped(node()));
+  const log = join(home.nodeDir(nodeId), nodeLayout.logFile);
+  await until('a line in its log', () => readFileSync(log, 'utf8').includes('resumed the node'));
+});
+
+it('can be healed, and begun anew, when holder and supervisor are gone', async () => {
+  process.kill(home.recorded(nodeId, 'supervisor').pid, 'SIGKILL');
+  await agent.call('injectFault', { nodeId, lease });
+  killHolder();
+  await until('the end of the holder', () => home.processes('pause').length === 0);
+  expect(isStopped(node())).toBe(true);
+  expect(await agent.call('injectFault', { nodeId, lease })).toMatchObject({ faultId });
+  killHolder();
+  await until('the end of the holder', () => home.processes('pause').length === 0);
+  expect(await agent.call('healFault', { nodeId, faultId })).toEqual({ healed: true });
+  expect(isStopped(node())).toBe(false);
+});
+
+it('is healed although it has not begun yet', async () => {
+  const begun = agent.request('injectFault', { nodeId, lease });
+  expect(await agent.call('healFault', { nodeId, faultId })).toEqual({ healed: true });
+  await begun;
+  expect(home.processes('pause')).toEqual([]);
+  expect(isStopped(node())).toBe(false);
+});
+
+it('is healed by another agent while its holder starts', async () => {
+  const other = await home.agent();
+  const begun = agent.request('injectFault', { nodeId, lease });
+  await until('the holder', () => home.processes('pause').length === 1);
+  expect(await other.call('healFault', { nodeId, faultId })).toEqual({ healed: true });
+  expect(isStopped(node())).toBe(false);
+  await begun;
+  expect(isStopped(node())).toBe(false);
+});
+
+it('begins and ends although the supervisor answers nothing', async () => {
+  const supervisor = home.recorded(nodeId, 'supervisor').pid;
+  process.kill(supervisor, 'SIGSTOP');
+  try {
+    expect(await agent.call('injectFault', { nodeId, lease })).toMatchObject({ faultId });
+    expect(await agent.call('healFault', { nodeId, faultId })).toEqual({ healed: true });
+    expect(isStopped(node())).toBe(false);
+  } finally {
+    process.kill(supervisor, 'SIGCONT');
+  }
+});
+
+it('is refused for a node that somebody else has stopped, with what to do', async () => {
+  const { pid } = node();
+  process.kill(pid, 'SIGSTOP');
+  await until('the stop', () => isStopped(node()));
+  expect(await agent.refusal('injectFault', { nodeId, lease })).toMatchObject({
+    kind: 'refused',
+    message: expect.stringContaining('a signal that Synod did not send'),
+    nextStep: expect.stringContaining(`kill -CONT ${pid}`),
+  });
+  expect(isStopped(node())).toBe(true);
+  process.kill(pid, 'SIGCONT');
+});

@@ -1,0 +1,111 @@
+/** Whatever stops writes or deletes data asks at a terminal first; scripts of before go on with a warning. */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { synodArguments } from '../../fixtures/built.ts';
+import { type AtTerminal, CTRL_C, noTerminals, synodAtTerminal } from './at-terminal.ts';
+import { commandsIn } from '../../fixtures/cli/synod.ts';
+
+it.for(noTerminals === '' ? [] : [noTerminals])('skipped: %s', (_reason, { skip }) => skip());
+
+describe.runIf(noTerminals === '')('what stops writes or deletes data', { timeout: 60_000 }, () => {
+  let place: string;
+  let commands: ReturnType<typeof commandsIn>;
+  const environment = { SSH_AUTH_SOCK: '', DBUS_SESSION_BUS_ADDRESS: '' };
+  const state = () => ['--state', join(place, 'state')];
+  const at = (...args: string[]) => synodAtTerminal([...state(), ...args], environment);
+  const asks = ([, verb]: readonly string[]) => (verb === 'destroy' ? 'Type orders to confirm: ' : 'Do it? [yes/no] ');
+  const run = (...args: string[]) => commands.run(...args);
+
+  async function end(terminal: AtTerminal, code: number): Promise<void> {
+    const ended = await terminal.ended;
+    expect(ended.code, ended.shown).toBe(code);
+  }
+
+  beforeAll(async () => {
+    place = mkdtempSync(join(tmpdir(), 'sy-agree-'));
+    commands = commandsIn(place);
+    expect(await run('lab', 'up', '--hosts', '1')).toMatchObject({ code: 0 });
+    expect(await run('cluster', 'create', 'orders', '--hosts', 'host-1')).toMatchObject({ code: 0 });
+    expect(await run('kv', 'put', 'motd', 'hello')).toMatchObject({ code: 0 });
+  }, 60_000);
+  afterAll(async () => {
+    await run('lab', 'down', '--yes');
+    commands.close();
+    rmSync(place, { recursive: true });
+  }, 60_000);
+
+  it.each([
+    ['no', 'no\r', 2],
+    ['Ctrl-C', CTRL_C, 130],
+  ])('%s: nothing is done', async (_name, typed, code) => {
+    for (const words of [
+      ['kv', 'del', 'motd'],
+      ['node', 'stop', 'node-1'],
+      ['cluster', 'restart', 'orders'],
+      ['cluster', 'destroy', 'orders'],
+      ['lab', 'down'],
+    ]) {
+      const asking = at(...words);
+      await asking.answer(asks(words), typed);
+      await end(asking, code);
+    }
+    expect(await run('kv', 'get', 'motd')).toMatchObject({ code: 0 });
+  });
+
+  it('is not asked for what would be refused anyway', async () => {
+    const { code, said } = await run('host', 'remove', 'host-1', '--gone');
+    expect({ code, said }).toEqual({ code: 1, said: expect.stringContaining('host-1 carries node-1') as string });
+  });
+
+  it('is asked on the terminal itself where stderr goes to a file, unless a script runs the command', async () => {
+    const program = [process.execPath, ...synodArguments()];
+    const stop = [...state(), 'node', 'stop', 'node-1'];
+    // As a shell for people does: each command is a job of its own.
+    const typed = ['sh', '-c', 'set -m; "$@" 2>/dev/null', 'sh', ...program];
+    const asking = synodAtTerminal(stop, environment, typed);
+    await asking.answer('Writes stop. Do it? [yes/no] ', 'no\r');
+    await end(asking, 2);
+    const log = join(place, 'log');
+    const script = ['sh', '-c', `"$@" 2>'${log}'`, 'sh', ...program];
+    await end(synodAtTerminal(stop, environment, script), 0);
+    expect(readFileSync(log, 'utf8')).toContain('warning: Writes stop.');
+    await run('node', 'start', 'node-1');
+  }, 120_000);
+
+  it('a plan that restarts nodes, too, and what goes on with a cluster; scripts of before do it with a warning', async () => {
+    const creating = ['cluster', 'create', 'orders', '--hosts', 'host-1'];
+    const choose = (heartbeat: string) =>
+      run('cluster', 'configure', 'orders', '--heartbeat', heartbeat, '--election-timeout', '900');
+    await choose('90');
+    const { plan } = (await run('cluster', 'plan', 'orders')).result as { plan: { hash: string } };
+    const applying = ['cluster', 'apply', 'orders', '--plan', plan.hash];
+    for (const words of [applying, creating]) {
+      const asking = at(...words);
+      await asking.answer('Do it? [yes/no] ', 'no\r');
+      await end(asking, 2);
+    }
+    const warned = { code: 0, said: expect.stringContaining('warning: Writes stop while nodes restart') as string };
+    expect(await run(...applying)).toMatchObject(warned);
+    await choose('80');
+    expect(await run(...creating)).toMatchObject(warned);
+    // Nothing is left to restart.
+    expect(await run(...creating)).toMatchObject({
+      code: 0,
+      said: expect.not.stringContaining('warning:') as string,
+    });
+  }, 180_000);
+
+  it('yes, or the name: it is done', async () => {
+    for (const [typed, ...words] of [
+      ['yes\r', 'kv', 'del', 'motd'],
+      ['yes\r', 'node', 'stop', 'node-1'],
+      ['orders\r', 'cluster', 'destroy', 'orders'],
+    ] as const) {
+      const asking = at(...words);
+      await asking.answer(asks(words), typed);
+      await end(asking, 0);
+    }
+  });
+});

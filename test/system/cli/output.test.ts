@@ -1,0 +1,111 @@
+/** What a person at a terminal sees besides answers and questions. */
+import { spawn } from 'node:child_process';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, describe, expect, it } from 'vitest';
+import { plainLine } from '../../../electron/cli/log.ts';
+import { Company } from '../../fixtures/company-ca.ts';
+import { CTRL_D, noTerminals, synodAtTerminal } from './at-terminal.ts';
+import { isBuilt, root } from '../../fixtures/cli/synod.ts';
+
+it('is told in a line what is logged', () => {
+  const line = { level: 40, time: 1, host: 'db1', failure: 'it said nothing for 10 s', msg: 'agent lost' };
+  expect(plainLine(JSON.stringify(line))).toBe('synod: db1: agent lost: it said nothing for 10 s');
+});
+
+describe.runIf(noTerminals === '')('at a terminal', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'sy-out-'));
+  afterAll(() => rmSync(folder, { recursive: true }));
+
+  it('kv put says that it waits for the value', async () => {
+    const putting = synodAtTerminal(['kv', 'put', 'a'], { SYNOD_STATE: folder, HOME: folder });
+    await putting.answer('Type the value of a', `one\n${CTRL_D}`);
+    const { code, shown } = await putting.ended;
+    expect(shown).toContain('There are no clusters yet.');
+    expect(code).toBe(2);
+  });
+
+  it.each([
+    ['', true],
+    ['1', false],
+  ])('NO_COLOR=%j: colours are %s', async (value, isColoured) => {
+    const path = (name: string) =>
+      JSON.stringify(fileURLToPath(new URL(`../../../electron/cli/${name}`, import.meta.url)));
+    const program = `import { print } from ${path('output.ts')}; import { grid } from ${path('table.ts')}; print(grid(['state'], [['failed']]));`;
+    const words = [process.execPath, '--input-type=module-typescript', '-e', program];
+    // Node takes no colours for granted where CI is set.
+    const env = { NO_COLOR: value, FORCE_COLOR: undefined, CI: undefined, TERM: 'xterm-256color' };
+    const { shown } = await synodAtTerminal([], env, words).ended;
+    expect(shown).toContain('failed');
+    expect(shown.includes('\x1b[31m')).toBe(isColoured);
+  });
+});
+
+describe.runIf(isBuilt && process.platform !== 'win32')(
+  'a command whose words go nowhere, or that has no place',
+  () => {
+    const folder = mkdtempSync(join(tmpdir(), 'sy-out-'));
+    afterAll(() => rmSync(folder, { recursive: true }));
+
+    /** `line`: for a shell, with the command as "$@". */
+    async function inShell(line: string, ...args: string[]): Promise<{ code: number | null; said: string }> {
+      const synod = [process.execPath, '--disable-warning=ExperimentalWarning', join(root, 'dist/cli/synod.js')];
+      const env = { ...process.env, SYNOD_STATE: folder, HOME: folder };
+      const child = spawn('sh', ['-c', line, 'sh', ...synod, ...args], { env, stdio: ['ignore', 'pipe', 'pipe'] });
+      let said = '';
+      for (const stream of [child.stdout, child.stderr]) stream.on('data', (text: Buffer) => (said += text.toString()));
+      const code = await new Promise<number | null>((resolve) => child.on('close', resolve));
+      return { code, said };
+    }
+
+    it('ends following when the reader has left', async () => {
+      const watching = await inShell('"$@" | head -c 5', '--json', 'cluster', 'status', '--watch');
+      expect(watching).toEqual({ code: 0, said: '{"ok"' });
+    }, 60_000);
+
+    it('comes to its end when the reader of stderr has left', async () => {
+      const told = await inShell('{ { "$@"; echo "ended $?" >&3; } 2>&1 | true; } 3>&1', 'cluster', 'status', 'none');
+      expect(told).toEqual({ code: 0, said: 'ended 2\n' });
+    }, 60_000);
+
+    it('says that a state folder is not there, and makes none but for what begins a fleet', async () => {
+      const typo = join(folder, 'typo');
+      const listed = await inShell('"$@"', '--state', typo, '--json', 'cluster', 'list');
+      expect(listed).toEqual({
+        code: 0,
+        said: expect.stringContaining(`The state folder ${typo} does not exist`) as string,
+      });
+      expect(listed.said).toContain('"clusters":[]');
+      expect(existsSync(typo)).toBe(false);
+      const begun = await inShell('"$@"', '--state', typo, 'lab', 'status');
+      expect(begun.said).toContain(`Creating the state folder ${typo}`);
+      expect(existsSync(typo)).toBe(true);
+    }, 60_000);
+
+    it('keeps the key of a request and of an intermediate in a state folder that was not there', async () => {
+      const company = new Company(join(folder, 'company')).make('root').make('own', { by: 'root' });
+      const ca = async (state: string, ...words: string[]) => {
+        const { code, said } = await inShell('"$@"', '--state', join(folder, state), 'ca', ...words);
+        expect(code, said).toBe(0);
+      };
+      await ca('one', 'request', 'corp', '--out', company.path('corp.csr'));
+      company.sign('corp', { by: 'root' });
+      await ca('one', 'import', 'corp', company.path('corp.pem'), company.path('root.pem'));
+      await ca('two', 'import', 'own', ...['own.pem', 'own.key', 'root.pem'].map((file) => company.path(file)));
+      // It fails for an intermediate that is not kept.
+      await ca('two', 'remove', 'own', '--confirm', 'own');
+    }, 60_000);
+
+    it.skipIf(!existsSync('/dev/full'))(
+      'says in a line that the disk is full',
+      async () => {
+        const full = await inShell('"$@" >/dev/full', 'host', 'list', '--json');
+        expect(full.code).toBe(1);
+        expect(full.said).toMatch(/^synod: cannot write to stdout: ENOSPC.*\n$/);
+      },
+      60_000,
+    );
+  },
+);

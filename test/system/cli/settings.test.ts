@@ -1,0 +1,164 @@
+/** A cluster's settings, and members that a client has added, go from the command line to the record on the hosts. */
+import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { createServer as createHttpServer } from 'node:http';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { listenOn } from '../../../cluster-node/net/listen.ts';
+import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
+import { readLabState } from '../../../electron/engine/hosts/lab/lab-state.ts';
+import { AnyClient } from '../../fixtures/etcd/any-call.ts';
+import { freePorts } from '../../fixtures/free-ports.ts';
+import { until } from '../../fixtures/until.ts';
+import { commandsIn } from '../../fixtures/cli/synod.ts';
+
+const place = mkdtempSync(join(tmpdir(), 'sy-set-'));
+const state = join(place, 'state');
+const foreign = createServer();
+
+const commands = commandsIn(place);
+
+async function run(line: string, code = 0): Promise<string> {
+  const answer = await commands.run(...line.split(' '));
+  const result = JSON.stringify(answer.result);
+  expect(answer.code, `${line}: ${result} ${answer.said}`).toBe(code);
+  expect(answer.result, line).toHaveProperty('ok');
+  return result;
+}
+
+afterAll(async () => {
+  foreign.close();
+  await run('lab down --yes');
+  commands.close();
+  rmSync(place, { recursive: true });
+}, 60_000);
+
+test('settings are created, checked, changed and removed', { timeout: 240_000 }, async () => {
+  await run('lab up --hosts 1');
+  const { address, home } = (await readLabState(labRootFor(state)))!.hosts[0]!;
+  const [port = 0, taken = 0] = await freePorts(2);
+  await listenOn(foreign, { host: address, port: taken });
+  const onHost = (pattern: string) => JSON.parse(readFileSync(globSync(join(home, '.synod', pattern))[0]!, 'utf8'));
+  const metrics = async () => (await fetch(`http://${address}:${port}/metrics`)).text();
+
+  expect(await run('cluster plan orders --hosts host-1 --leader-site a', 3)).toContain('has the label site=a');
+  await run('host label host-1 site=a');
+  const limits = '--max-txn-ops 500 --max-request-bytes 4MiB --max-connections 5000 --leader-site a';
+  await run(
+    `cluster create orders --hosts host-1 --quota 16MiB --watch-progress 5s --listen-metrics ${port} ${limits}`,
+  );
+  const settings = {
+    autoCompaction: { mode: 'periodic', retentionMs: 3_600_000 },
+    quotaBytes: 16 << 20,
+    watchProgressMs: 5000,
+    listenMetrics: { port },
+    maxTxnOps: 500,
+    maxRequestBytes: 4 << 20,
+    maxConnections: 5000,
+    backupEveryMs: 21_600_000,
+    recordChanges: true,
+    leaderSite: 'a',
+  };
+  expect(onHost('nodes/*/config.json')).toMatchObject({ ...settings, isInLeaderSite: true });
+  expect(onHost('clusters/*.json')).toMatchObject({ formatVersion: 3, members: [{ host: { labels: { site: 'a' } } }] });
+  expect(onHost('clusters/*.json').cluster.settings).toEqual(settings);
+  await until('the quota', async () => (await metrics()).includes('etcd_server_quota_backend_bytes 16777216'));
+  await run('cluster plan orders --quota 16MiB');
+  expect(await run('cluster plan orders --quota 1GiB', 64)).toContain('cluster configure orders --quota 1GiB');
+
+  const store = join(place, 'store');
+  mkdirSync(store);
+  await run(`backup configure orders --keep 12h,3d --to ${store}`);
+  expect(await run('backup test orders')).toContain('own disk');
+  const backup = JSON.parse(await run('backup list orders')).backups.at(-1);
+  expect(backup.copies).toMatchObject([{ kind: 'host' }, { kind: 'folder' }]);
+  writeFileSync(globSync(join(home, '.synod/nodes/*/data/backups', backup.name))[0]!, 'damaged on the host');
+  expect(JSON.parse(await run(`backup verify ${backup.name}`)).manifest.revision).toBe(backup.revision);
+
+  await run(`cluster configure orders --listen-metrics ${taken}`);
+  expect(await run('cluster plan orders', 3)).toContain(`port ${taken} of ${address} is in use`);
+
+  await run('cluster configure orders --max-txn-ops 128 --max-request-bytes 1.5MiB --max-connections 2048');
+  await run('cluster configure orders --listen-metrics off --auto-compaction off --quota auto --leader-site off');
+  await run('cluster configure orders --backup-every off --record-changes off');
+  await run('cluster apply orders --yes');
+  expect(onHost('clusters/*.json').cluster.settings).toEqual({ watchProgressMs: 5000 });
+  expect(onHost('clusters/*.json').formatVersion, 'the nodes still hold stamps').toBe(3);
+  expect(Object.keys(onHost('nodes/*/config.json')).filter((name) => name in settings)).toEqual(['watchProgressMs']);
+  await expect(metrics()).rejects.toThrow('fetch failed');
+});
+
+test('a changed cluster file needs consent, and names to delete nodes', { timeout: 120_000 }, async () => {
+  const { text } = JSON.parse(await run('cluster file orders'));
+  const file = join(place, 'orders.yaml');
+  writeFileSync(file, text.replace('quota: auto', 'quota: 1GiB'));
+  expect(await run(`cluster apply --file ${file}`, 2)).toContain('Change quota from auto to 1GiB');
+  writeFileSync(file, 'name: orders\nhosts: [{name: other, address: 127.0.0.1, port: 1}]');
+  expect(await run(`cluster apply --file ${file} --yes --confirm node-2`, 2)).toContain('"deletes":["node-1"]');
+  writeFileSync(file, text);
+  expect(await run(`cluster apply --file ${file} --yes`)).toContain('"changes":0');
+});
+
+test('a receiver of alerts reaches the running node, and its secret nothing else', { timeout: 120_000 }, async () => {
+  const TOKEN = 'tok3n';
+  const paths = new Set<string | undefined>();
+  const hook = createHttpServer((request, response) => {
+    paths.add(request.url);
+    response.writeHead(500).end();
+  });
+  onTestFinished(() => void hook.close());
+  const [port = 0] = await freePorts(1);
+  await listenOn(hook, { host: '127.0.0.1', port });
+  const { home } = (await readLabState(labRootFor(state)))!.hosts[0]!;
+  const hasToken = (path: string) => {
+    try {
+      return readFileSync(path).includes(TOKEN);
+    } catch {
+      // It is a socket, or a temporary file that is gone.
+      return false;
+    }
+  };
+  const withToken = () =>
+    [
+      ...globSync(join(home, '.synod/{nodes/*,nodes/*/log,clusters}/*.*')),
+      ...globSync(join(state, '{.,clusters/*}/*.*')),
+    ]
+      .filter((path) => hasToken(path))
+      .map((path) => `${basename(path)} ${(statSync(path).mode & 0o777).toString(8)}`);
+
+  await run(`alert add orders --webhook http://127.0.0.1:${port}/${TOKEN}`);
+  expect(await run('alert test orders', 1)).toContain('it answered with HTTP status 500');
+  expect([...paths]).toEqual([`/${TOKEN}`]);
+  expect(withToken()).toEqual(['duties.json 600', 'secrets.json 600']);
+  await until('the failure to show', async () => (await run('status orders')).includes('do not reach webhook'));
+
+  // The hook stands in for the proxy too, which is asked for whole URLs.
+  await run(`cluster configure orders --proxy http://127.0.0.1:${port}`);
+  expect(await run('alert test orders', 1)).toContain('--proxy-except');
+  expect(paths).toContain(`http://127.0.0.1:${port}/${TOKEN}`);
+
+  const { text } = JSON.parse(await run('cluster file orders')) as { text: string };
+  expect(text).toContain(`webhook: http://127.0.0.1:${port}/...`);
+  const file = join(place, 'orders.yaml');
+  writeFileSync(file, text);
+  await run(`cluster plan --file ${file}`);
+  await run('alert remove orders webhook');
+  expect(withToken()).toEqual([]);
+});
+
+test('apply records a member that an etcd client has added', { timeout: 120_000 }, async () => {
+  const { endpoints, tls } = JSON.parse(await run('cluster access orders'));
+  const read = (path: string) => readFileSync(path, 'utf8');
+  const client = new AnyClient({
+    endpoint: endpoints[0],
+    tls: { ca: read(tls.ca), cert: read(tls.cert), key: read(tls.key) },
+  });
+  onTestFinished(() => client.close());
+  const { address, home } = (await readLabState(labRootFor(state)))!.hosts[0]!;
+  const [peerPort] = await freePorts(1);
+  await client.must('cluster/member/add', { peerURLs: [`https://${address}:${peerPort}`] });
+  await run('cluster apply orders');
+  const record = JSON.parse(read(globSync(join(home, '.synod/clusters/*.json'))[0]!));
+  expect(record.cluster.unmanaged).toMatchObject([{ name: 'node-2', peerPort }]);
+});

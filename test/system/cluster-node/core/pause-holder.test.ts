@@ -1,0 +1,89 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { until } from '../../../fixtures/until.ts';
+import { nodeLayout } from '../../../../cluster-node/contract/host-layout.ts';
+import {
+  findPause,
+  holdPause,
+  NOT_NOTED_EXIT_CODE,
+  type Pause,
+  pauseArguments,
+} from '../../../../cluster-node/supervisor/pause-holder.ts';
+import { uptimeMs } from '../../../../cluster-node/supervisor/pause-note.ts';
+import {
+  identify,
+  isAlive,
+  isStopped,
+  type ProcessIdentity,
+} from '../../../../cluster-node/supervisor/process-identity.ts';
+
+let child: ChildProcess;
+let node: ProcessIdentity;
+let nodeDir: string;
+
+beforeEach(async () => {
+  nodeDir = mkdtempSync(join(tmpdir(), 'synod-pause-'));
+  child = spawn('sleep', ['60'], { stdio: 'ignore' });
+  await once(child, 'spawn');
+  node = identify(child.pid as number) as ProcessIdentity;
+});
+afterEach(() => {
+  child.kill('SIGKILL');
+  rmSync(nodeDir, { recursive: true });
+});
+
+const hold = (pause: Partial<Pause> = {}) => {
+  const words = pauseArguments({ faultId: 'f-aaaaaaaa', node, untilUptimeMs: uptimeMs() + 600, nodeDir, ...pause });
+  return holdPause(words.slice(1));
+};
+
+it('stops the process and lets it go on at the deadline', async () => {
+  const holding = hold();
+  await until('the stop', () => isStopped(node));
+  expect(existsSync(join(nodeDir, nodeLayout.pause))).toBe(true);
+  expect(await holding).toBe(0);
+  expect(existsSync(join(nodeDir, nodeLayout.pause))).toBe(false);
+  await until('the end of the stop', () => !isStopped(node));
+  expect(isAlive(node)).toBe(true);
+});
+
+it('touches no other process that has got the pid meanwhile', async () => {
+  const holding = hold({ node: { ...node, startTime: '1' } });
+  expect(isStopped(node)).toBe(false);
+  expect(await holding).toBe(1);
+});
+
+it('ends with the process that it holds', async () => {
+  const holding = hold({ untilUptimeMs: uptimeMs() + 60_000 });
+  await until('the stop', () => isStopped(node));
+  child.kill('SIGKILL');
+  expect(await holding).toBe(0);
+});
+
+it('stops nothing where the pause cannot be noted', async () => {
+  expect(await hold({ nodeDir: '/dev/null' })).toBe(NOT_NOTED_EXIT_CODE);
+  expect(isStopped(node)).toBe(false);
+});
+
+it('refuses what is no pause', async () => {
+  expect(await holdPause(['--fault', 'f-aaaaaaaa', '--pid', '1', '--start', '1', '--until', '5'])).toBe(2);
+  expect(findPause(node)).toBeNull();
+});
+
+it("takes no other user's process for the holder", async ({ skip }) => {
+  skip(process.getuid?.() !== 0, 'only root can start a process as another user');
+  const words = pauseArguments({ faultId: 'f-aaaaaaaa', node, untilUptimeMs: uptimeMs() + 60_000, nodeDir });
+  const isFound = async (uid: number) => {
+    const shell = spawn('sh', ['-c', 'echo; read line', ...words], { uid, cwd: '/' });
+    await once(shell.stdout, 'data');
+    const found = findPause(node);
+    shell.stdin.end();
+    await once(shell, 'exit');
+    return found !== null;
+  };
+  expect([await isFound(65534), await isFound(0)]).toEqual([false, true]);
+});

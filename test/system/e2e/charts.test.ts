@@ -1,0 +1,134 @@
+/** The charts of a panel as somebody with a mouse and a busy computer has them, over a made-up cluster. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Browser, Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { root } from '../../fixtures/cli/synod.ts';
+import { serveFakeEngine } from '../../fixtures/fake-engine/serve.ts';
+import { axeFinds, type ConsolePage, hasChromium, launchBrowser, openConsole } from '../../fixtures/e2e/browser.ts';
+
+const app = join(root, 'dist/app');
+const runs = hasChromium && existsSync(join(app, 'index.html'));
+const PATIENCE = { timeout: 20_000 };
+/** These never look the same a second later. */
+const moving = ['Host CPU', 'Commit latency', 'Disk sync'];
+
+describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
+  let engine: Awaited<ReturnType<typeof serveFakeEngine>>;
+  let browser: Browser;
+  let opened: ConsolePage;
+  let page: Page;
+
+  beforeAll(async () => {
+    engine = await serveFakeEngine({ app, port: 0, scenario: 'healthy' });
+    browser = await launchBrowser();
+    opened = await openConsole(browser, engine.url, { colorScheme: 'dark', width: 1280, height: 800 });
+    page = opened.page;
+    await page.goto(`${engine.url}/#/cluster/c-orders01/charts`);
+  });
+  afterAll(async () => {
+    await browser?.close();
+    await engine?.close();
+  });
+
+  const at = (id: string) => page.getByTestId(id);
+
+  it('are at rest while they are out of sight', async () => {
+    const [first, last] = [/^Requests, per second/, 'Host CPU'].map((title) =>
+      page.getByRole('figure', { name: title }),
+    );
+    const isDrawn = (chart: typeof first) => chart?.getByTestId('plot').count();
+    await first?.scrollIntoViewIfNeeded();
+    await expect.poll(() => isDrawn(first), PATIENCE).toBe(1);
+    expect(await isDrawn(last)).toBe(0);
+    await last?.scrollIntoViewIfNeeded();
+    await expect.poll(() => isDrawn(last), PATIENCE).toBe(1);
+  });
+
+  it('point at one moment and look closer at a period, by mouse', async () => {
+    // Else the axis moves on under the mouse.
+    await at('charts-pause').click();
+    const chart = page.getByRole('figure', { name: 'CPU' });
+    await chart.scrollIntoViewIfNeeded();
+    const { x, width, y: top } = (await chart.getByTestId('crosshair').boundingBox())!;
+    const y = top + 40;
+    await page.mouse.move(x + width / 2, y);
+    await expect.poll(() => at('pointed-at').first().innerText(), PATIENCE).toMatch(/^\d\d:\d\d:\d\d$/);
+    expect((await at('chart-values').innerText()).match(/host-\d/g)).toHaveLength(3);
+    await page.mouse.down();
+    await page.mouse.move(x + width * 0.7, y, { steps: 4 });
+    await page.mouse.up();
+    const shownMs = () => {
+      const shown = new URLSearchParams(page.url().split('?')[1]);
+      return Date.parse(shown.get('to') ?? '') - Date.parse(shown.get('from') ?? '');
+    };
+    // A fifth of five minutes, by the pixel.
+    await expect.poll(() => shownMs() / 60_000, PATIENCE).toBeCloseTo(1, 1);
+    await at('charts-resume').click();
+  });
+
+  it('open large, and show one node alone after a click in the legend', async () => {
+    await page.getByRole('button', { name: 'Open Host CPU large' }).click();
+    const dialog = page.getByRole('dialog');
+    const curves = () => dialog.locator('path.recharts-curve').count();
+    for (const count of [1, 3]) {
+      await dialog.getByRole('button', { name: /^host-2/ }).click();
+      await expect.poll(curves, PATIENCE).toBe(count);
+    }
+    await dialog.locator('[aria-haspopup=menu]').click();
+    await Promise.all([page.waitForEvent('download'), page.getByRole('menuitem', { name: 'Save as PNG' }).click()]);
+    await dialog.getByRole('button', { name: 'Close' }).click();
+    await dialog.waitFor({ state: 'detached' });
+  });
+
+  it('go to a time that is typed, and say so if it is none', async () => {
+    const field = page.getByLabel('Go to time');
+    for (const [text, cause] of [
+      ['noon', 'not a time'],
+      ['-2 months', 'months and years differ'],
+      ['14:00-14:05', 'looks like a period'],
+    ] as const) {
+      await field.fill(text);
+      await field.press('Enter');
+      await page.getByRole('alert').getByText(cause).waitFor(PATIENCE);
+    }
+    const ageAfter = async (text: string) => {
+      await field.fill(text);
+      await field.press('Enter');
+      return Date.now() - Date.parse(new URLSearchParams(page.url().split('?')[1]).get('at') ?? '');
+    };
+    await expect.poll(async () => (await ageAfter('-1h30m')) / 60_000, PATIENCE).toBeCloseTo(90, 0);
+    await expect.poll(async () => (await ageAfter('-500ms')) / 60_000, PATIENCE).toBeCloseTo(0, 0);
+    const clock = (await page.evaluate('new Date(Date.now() - 300_000).toTimeString().slice(0, 8)')) as string;
+    await field.fill(clock);
+    await field.press('Enter');
+    await expect.poll(() => at('pointed-at').first().innerText(), PATIENCE).toBe(clock);
+    await at('charts-resume').click();
+  });
+
+  it('show the same moment, however busy the computer is', async () => {
+    await page.getByRole('figure', { name: 'CPU' }).scrollIntoViewIfNeeded();
+    const devTools = await opened.context.newCDPSession(page);
+    await devTools.send('Emulation.setCPUThrottlingRate', { rate: 6 });
+    // Each time that lines have changed: of which charts.
+    const changes = await page.evaluate(`new Promise((resolve) => {
+      const seen = [];
+      new MutationObserver((records, observer) => {
+        const titles = records.map(({ target }) => target.closest('figure').ariaLabel.split(',')[0]);
+        seen.push([...new Set(titles)].sort());
+        if (seen.length < 5) return;
+        observer.disconnect();
+        resolve(seen);
+      }).observe(document.querySelector('[data-testid="charts"]'), { attributeFilter: ['d'], subtree: true });
+    })`);
+    await devTools.send('Emulation.setCPUThrottlingRate', { rate: 1 });
+    for (const titles of changes as string[][]) expect(titles).toEqual(expect.arrayContaining(moving));
+  });
+
+  it('cause no error, no refusal of the security policy, and axe finds nothing', async () => {
+    expect(await axeFinds(page)).toEqual([]);
+    expect(opened.complaints).toEqual([]);
+  });
+});
+
+if (!runs) it('skipped: needs a build and Chromium (Debian: chromium)', ({ skip }) => skip());

@@ -1,0 +1,194 @@
+/**
+ * Hosts that ask and members that change, by clicking: a host whose key is locked is added and reached another way, carries a new node, and
+ * another node moves to another folder and a third goes with its data.
+ */
+import { execFileSync } from 'node:child_process';
+import { copyFileSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Browser } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { isBuilt } from '../../fixtures/cli/synod.ts';
+import { buildResources, succeeded, withSmallRuntime } from '../../fixtures/engine/engine-under-test.ts';
+import { type Console, Consoles } from '../../fixtures/engine/two-consoles.ts';
+import { AnyClient } from '../../fixtures/etcd/any-call.ts';
+import { hasSsh } from '../../fixtures/ssh/places.ts';
+import { hasChromium, launchBrowser } from '../../fixtures/e2e/browser.ts';
+import { ConsoleInBrowser } from '../../fixtures/e2e/consoles-in-browser.ts';
+
+const runs = isBuilt && hasChromium && hasSsh && process.platform === 'linux';
+const passphrase = 'correct horse battery staple';
+
+describe.skipIf(!runs)('hosts that ask, members that change', { timeout: 120_000 }, () => {
+  const consoles = new Consoles();
+  let console: Console;
+  let browser: Browser;
+  let here: ConsoleInBrowser;
+  let clusterId = '';
+
+  beforeAll(async () => {
+    const resources = withSmallRuntime(await buildResources(consoles.dist), consoles.dist);
+    await consoles.up(resources, 4);
+    console = await consoles.start(resources, ['db-1', 'db-2', 'db-3']);
+    const hostIds = console.hosts.map((host) => host.hostId);
+    const request = { name: 'orders', hostIds, peerPort: 17_880, clientPort: 17_879, place: 'home' as const };
+    const created = await console.client.clusters.create(request);
+    await succeeded(console.client, created.operationId);
+    clusterId = created.clusterId;
+    browser = await launchBrowser();
+    here = await ConsoleInBrowser.open(browser, console);
+  }, 120_000);
+  afterAll(async () => {
+    await here?.close();
+    await browser?.close();
+    await consoles.down();
+  }, 60_000);
+
+  const clusterNow = async () => (await console.client.fleet.get()).clusters.find((one) => one.clusterId === clusterId);
+
+  it('asks for the passphrase of a locked key while a host is added, waits with what was put off, and asks again after a wrong one', async () => {
+    const { page } = here;
+    const locked = join(consoles.dist, 'locked');
+    copyFileSync(consoles.lab.clientKeyPath, locked);
+    execFileSync('ssh-keygen', ['-q', '-p', '-P', '', '-N', passphrase, '-f', locked]);
+    const { address, port, user } = consoles.addressOf(3, 'db-4');
+    await here.button('Add host').first().click();
+    await page.getByLabel('Name').fill('db-4');
+    await page.getByLabel('Address').fill(address);
+    await page.getByLabel('Port', { exact: true }).fill(String(port));
+    await page.getByLabel('User').fill(user);
+    await page.getByLabel('Log in with').selectOption('key');
+    await page.getByLabel('Path of the private key').fill(locked);
+    await here.button('Connect').click();
+    await page.getByRole('button', { name: /trust this key/ }).click();
+
+    const prompt = here.at('prompt');
+    const dialog = page.getByRole('dialog').filter({ has: prompt });
+    await here.shown(dialog, /Passphrase of the key for db-4/);
+    expect(await here.axeFinds()).toEqual([]);
+    await dialog.getByRole('button', { name: 'Not now' }).click();
+    await here.button('Finish later').click();
+    await page.getByRole('link', { name: 'db-4', exact: true }).click();
+    await here.shown(here.at('host-screen'), /asks for its passphrase|passphrase/i);
+
+    await page.getByLabel('Password or passphrase').fill('wrong');
+    await page.getByRole('button', { name: 'Log in' }).click();
+    const waiting = page.getByRole('complementary', { name: 'Waiting questions' });
+    await here.shown(waiting, /1 host waits for an answer: db-4/);
+    await waiting.getByRole('button', { name: 'Answer…' }).click();
+    await here.shown(dialog, /The last answer was not accepted/);
+    await prompt.getByLabel('Passphrase').fill(passphrase);
+    await here.at('prompt-answer').press('Enter');
+    await here.shown(here.at('host-screen'), /\breachable/);
+
+    await here.tab('Setup');
+    await here.at('host-change').click();
+    await page.getByLabel('SSH client').selectOption('openssh');
+    await page.getByLabel('Jump hosts').fill('-oProxyCommand=x');
+    await here.shown(here.dialog, /give jump hosts as/);
+    await page.getByLabel('Jump hosts').fill('none');
+    expect(await here.axeFinds()).toEqual([]);
+    await here.at('host-change-show').click();
+    await here.shown(here.dialog, /check by its host key that it is the same machine/);
+    await here.at('host-change-run').click();
+    await expect
+      .poll(async () => (await console.client.fleet.get()).hosts.find(({ name }) => name === 'db-4'), {
+        timeout: 30_000,
+      })
+      .toMatchObject({ transport: 'openssh', via: 'none', reachability: { state: 'reachable' } });
+    await here.shown(here.dialog, /db-4 is now reached this way/);
+    await here.closeDialog();
+
+    await here.at('host-remove').click();
+    await here.shown(here.at('host-removal'), /Nothing is changed on the host/);
+    await here.dialog.getByRole('button', { name: 'Cancel' }).click();
+  });
+
+  it('adds a node after it has told what that means for the quorum', async () => {
+    const { page } = here;
+    await page
+      .getByRole('link', { name: /orders\b/ })
+      .first()
+      .click();
+    await here.tab('Nodes');
+    await here.at('members-add').click();
+    await page.getByLabel('Host for the new node').selectOption({ label: `db-4, ${consoles.lab.hosts[3]?.address}` });
+    await here.at('members-show').click();
+    await here.shown(here.at('members-preview'), /after\s+4\s+3\s+4\s+1 tolerated/);
+    expect(await here.at('members-preview').innerText()).toMatch(/4 voters tolerate no more failures than 3;/);
+    expect(await here.axeFinds()).toEqual([]);
+    await here.at('members-run').click();
+    await here.succeeds(here.dialog);
+    await here.closeDialog();
+    await here.shown(here.at('members-card'), /4 voters, quorum 3/);
+  });
+
+  it('moves the data of a node to another folder of its host', async () => {
+    const folder = join(consoles.dist, 'disk2');
+    mkdirSync(folder);
+    const node = (await clusterNow())?.nodes.find(({ name }) => name === 'orders-2' || name === 'node-2');
+    await here.at('members-move').click();
+    await here.page.getByLabel('Node to move').selectOption(node?.nodeId ?? '');
+    await here.page.getByLabel('New data folder').fill(folder);
+    await here.at('members-show').click();
+    await here.shown(here.at('members-preview'), /copy its data and compare the copy by SHA-256/);
+    await here.at('members-run').click();
+    await here.succeeds(here.dialog);
+    await here.closeDialog();
+    expect(readdirSync(folder)).not.toEqual([]);
+  });
+
+  it('replaces a node on its own host', async () => {
+    const node = (await clusterNow())?.nodes.at(-1);
+    await here.at('members-replace').click();
+    await here.page.getByLabel(/^Node to re/).selectOption(node?.nodeId ?? '');
+    await here.page.getByLabel('Host for the new node').selectOption(node?.hostId ?? '');
+    await here.at('members-show').click();
+    await here.shown(here.dialog, new RegExp(`Replace ${node?.name} of orders by a new node on its own host`));
+    await here.page.getByLabel(/^Type .* to confirm/).fill(node?.name ?? '');
+    await here.at('members-run').click();
+    await here.succeeds(here.dialog);
+    await here.closeDialog();
+    const now = (await clusterNow())?.nodes.find(({ hostId }) => hostId === node?.hostId);
+    expect(now).toMatchObject({ standing: 'voter' });
+    expect(now?.nodeId).not.toBe(node?.nodeId);
+  });
+
+  it('removes a node only once its name was typed', async () => {
+    const node = (await clusterNow())?.nodes[0];
+    await here.at('members-remove').click();
+    await here.page.getByLabel(/^Node to re/).selectOption(node?.nodeId ?? '');
+    await here.at('members-show').click();
+    await here.shown(here.at('members-preview'), /after\s+3\s+2\s+3\s+1 tolerated/);
+    // A new preview needs a new confirmation.
+    await here.page.getByLabel(/^Type .* to confirm/).fill(node?.name ?? '');
+    await here.dialog.getByRole('button', { name: 'Check again' }).click();
+    await here.at('members-preview').waitFor();
+    expect(await here.at('members-run').isDisabled()).toBe(true);
+    await here.page.getByLabel(/^Type .* to confirm/).fill(node?.name ?? '');
+    await here.at('members-run').click();
+    await here.succeeds(here.dialog);
+    await here.closeDialog();
+    await here.shown(here.at('members-card'), /3 voters, quorum 2/);
+    expect((await clusterNow())?.nodes.map(({ nodeId }) => nodeId)).not.toContain(node?.nodeId);
+    expect(here.complaints).toEqual([]);
+  });
+
+  it('records a member that an etcd client has added', async () => {
+    const { endpoints, tls } = await console.client.clusters.access({ clusterId });
+    const read = (path = '') => readFileSync(path, 'utf8');
+    const client = new AnyClient({
+      endpoint: endpoints[0] ?? '',
+      tls: { ca: read(tls?.ca), cert: read(tls?.cert), key: read(tls?.key) },
+    });
+    onTestFinished(() => client.close());
+    await client.must('cluster/member/add', { peerURLs: [`https://${consoles.lab.hosts[0]?.address}:17882`] });
+    await here.tab('Settings');
+    await here.at('apply-open').click();
+    await here.shown(here.dialog, /members were changed elsewhere/);
+    await here.at('work-run').click();
+    await here.succeeds(here.dialog);
+    expect((await clusterNow())?.unfinished).toEqual([expect.stringContaining('was added by an etcd client')]);
+  });
+});
+
+if (!runs) it('skipped: needs a build, ssh and Chromium (Debian: openssh-client, chromium)', ({ skip }) => skip());

@@ -1,0 +1,375 @@
+/** The frame around every screen: palette, keys, addresses, settings and incidents, over a made-up cluster that has lost its quorum. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Browser, Locator, Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { clusterTabs, tabNames } from '../../../app/route/route.ts';
+import { root } from '../../fixtures/cli/synod.ts';
+import { serveFakeEngine } from '../../fixtures/fake-engine/serve.ts';
+import {
+  axeFindsInBothThemes,
+  type ConsolePage,
+  hasChromium,
+  launchBrowser,
+  openConsole,
+} from '../../fixtures/e2e/browser.ts';
+
+const app = join(root, 'dist/app');
+const runs = hasChromium && existsSync(join(app, 'index.html'));
+const PATIENCE = { timeout: 20_000 };
+const cluster = '#/cluster/c-orders01';
+
+/** Scrolls to the end, and measures the status, what is scrolled below the content, and the tables that are too wide. */
+const SCROLLED_DOWN = `{
+  const main = document.querySelector('main');
+  main.scrollTop = main.scrollHeight;
+  const holders = [...main.querySelectorAll('table')].map((table) => table.parentElement);
+  ({
+    bandTop: main.querySelector('[data-status]').getBoundingClientRect().top,
+    emptyBelow: Math.min(main.scrollTop, main.clientHeight - main.lastElementChild.getBoundingClientRect().bottom),
+    sideways: holders.filter((holder) => holder.scrollWidth > holder.clientWidth).length,
+  });
+}`;
+
+describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
+  let engine: Awaited<ReturnType<typeof serveFakeEngine>>;
+  let browser: Browser;
+  let opened: ConsolePage;
+  let page: Page;
+
+  beforeAll(async () => {
+    engine = await serveFakeEngine({ app, port: 0, scenario: 'lost' });
+    browser = await launchBrowser();
+    const look = { colorScheme: 'dark', width: 1280, height: 900, timezoneId: 'Asia/Tokyo' } as const;
+    opened = await openConsole(browser, engine.url, look);
+    page = opened.page;
+    await page.getByTestId('cluster-card').waitFor(PATIENCE);
+  });
+  afterAll(async () => {
+    await browser?.close();
+    await engine?.close();
+  });
+
+  const press = async (...keys: readonly string[]) => {
+    for (const key of keys) await page.keyboard.press(key);
+  };
+  const isAt = (hash: string) => expect.poll(() => new URL(page.url()).hash, PATIENCE).toBe(hash);
+  const shown = (locator: Locator, wanted: RegExp) => expect.poll(() => locator.innerText(), PATIENCE).toMatch(wanted);
+  const popups = () => page.locator('[role=dialog], [role=menu]');
+  async function closePopup(): Promise<void> {
+    await press('Escape');
+    await expect.poll(() => popups().count(), PATIENCE).toBe(0);
+  }
+  /** As somebody without a mouse gets there. */
+  async function tabTo(wanted: Locator): Promise<void> {
+    const focused = wanted.and(page.locator(':focus'));
+    for (let presses = 0; (await focused.count()) === 0; presses += 1) {
+      expect(presses, 'presses of Tab').toBeLessThan(100);
+      await press('Tab');
+    }
+  }
+  const link = (name: string) => page.getByRole('link', { name, exact: true });
+
+  it('opens menus by mouse and keys, the first time as every other, and gives the focus back', async () => {
+    await page.goto(`${engine.url.split('#')[0]}${cluster}`);
+    const trigger = page.getByRole('button', { name: 'More on orders-eu' });
+    const first = page.getByRole('menuitem').first();
+    const highlightOfFirst = () => expect.poll(() => first.getAttribute('data-highlighted'), PATIENCE);
+    await trigger.waitFor(PATIENCE);
+    expect(await trigger.getAttribute('aria-haspopup')).toBe('menu');
+    for (const key of ['ArrowDown', 'Enter', ' ']) {
+      await page.reload();
+      await trigger.focus();
+      await press(key);
+      await first.waitFor(PATIENCE);
+      // The menu moves the focus a moment after each key.
+      await highlightOfFirst().toBe('');
+      await press('ArrowDown');
+      await highlightOfFirst().toBe(null);
+      await press('ArrowUp');
+      await highlightOfFirst().toBe('');
+      await closePopup();
+      await expect.poll(() => trigger.and(page.locator(':focus')).count(), PATIENCE).toBe(1);
+    }
+    await page.reload();
+    for (let times = 0; times < 2; times += 1) {
+      await trigger.click();
+      await first.waitFor(PATIENCE);
+      expect(await trigger.getAttribute('aria-expanded')).toBe('true');
+      await trigger.click();
+      await expect.poll(() => popups().count(), PATIENCE).toBe(0);
+    }
+  });
+
+  it('goes anywhere by a few letters, and begins an action only with its preview', async () => {
+    const choose = async (letters: string, first: RegExp) => {
+      await press('Control+k');
+      await page.keyboard.type(letters);
+      await shown(page.getByTestId('palette').getByRole('option').first(), first);
+      await press('Enter');
+    };
+    await choose('host-2', /^host-2\s/);
+    await isAt('#/host/h-host0002/overview');
+    await choose('kill node-4', /^Kill node-4\s/);
+    await shown(page.getByRole('dialog'), /Kill node-4/);
+    await page.getByTestId('preview-run').waitFor(PATIENCE);
+    await closePopup();
+    expect(engine.refused).not.toContain('actions.run');
+  });
+
+  it('finds an action that a slow engine lists after the palette has opened', async () => {
+    const answer = engine.stall();
+    await press('Control+k');
+    await page.keyboard.type('kill node-4');
+    await shown(page.getByTestId('palette'), /Nothing found/);
+    answer();
+    await shown(page.getByTestId('palette').getByRole('option').first(), /^Kill node-4\s/);
+    await press('Enter');
+    await page.getByTestId('preview-run').waitFor(PATIENCE);
+    await closePopup();
+  });
+
+  it('opens the palette again before the frame in which it closes', async () => {
+    await press('Control+k');
+    await page.keyboard.type('host-2');
+    await shown(page.getByTestId('palette').getByRole('option').first(), /^host-2\s/);
+    await page.evaluate(`new MutationObserver((_, observer) => {
+      if (document.querySelector('[role=dialog]')) return;
+      observer.disconnect();
+      dispatchEvent(new KeyboardEvent('keydown', { key: 'k', ctrlKey: true }));
+    }).observe(document.body, { childList: true, subtree: true })`);
+    await press('Enter');
+    await expect.poll(() => page.getByTestId('palette').locator('input:focus').inputValue(), PATIENCE).toBe('');
+    await closePopup();
+  });
+
+  it('has a key for each screen, and lists them', async () => {
+    await press('?');
+    await shown(page.getByRole('dialog'), /j\s+Nodes › Logs/);
+    await press('n');
+    await closePopup();
+    await isAt('#/host/h-host0002/overview');
+    const places = { a: '#/audit', s: '#/settings', f: '#/fleet' };
+    for (const [key, hash] of Object.entries(places)) {
+      await press('g', key);
+      await isAt(hash);
+    }
+    await press('1');
+    await isAt(`${cluster}/overview`);
+    const tabs = {
+      w: 'clients',
+      n: 'nodes',
+      m: 'charts',
+      e: 'alerts',
+      l: 'log',
+      j: 'journal',
+      d: 'data',
+      x: 'faults',
+      r: 'drills',
+      u: 'access',
+      c: 'settings',
+      b: 'backups',
+      o: 'overview',
+    };
+    for (const [key, tab] of Object.entries(tabs)) {
+      await press(key);
+      await isAt(`${cluster}/${tab}`);
+      await shown(page.locator('main'), /orders-eu/);
+    }
+    await press('d');
+    await page.getByTestId('key-prefix').waitFor(PATIENCE);
+    await press('/', 'n', 'o');
+    expect(await page.getByTestId('key-prefix').inputValue()).toBe('no');
+    await isAt(`${cluster}/data`);
+  });
+
+  it('leads to the other screens with Tab and Enter alone', async () => {
+    await press('Escape', 'Escape', 'g', 'f');
+    await isAt('#/fleet');
+    await tabTo(link('host-1'));
+    await press('Enter');
+    for (const tab of ['Hardware', 'Logs', 'Setup', 'Overview']) {
+      await tabTo(link(tab));
+      await press('Enter');
+      await isAt(`#/host/h-host0001/${tab === 'Logs' ? 'journal' : tab.toLowerCase()}`);
+    }
+    await tabTo(link('Settings'));
+    await press('Enter');
+    await tabTo(link('About Synod'));
+    await press('Enter');
+    await isAt('#/about');
+    await tabTo(page.locator('summary', { hasText: 'etcd and gRPC' }));
+    await press('Enter');
+    await shown(page.locator('details[open]'), /Copyright 2015 The gRPC Authors/);
+  });
+
+  it('follows a link that is taken the moment a screen is there', async () => {
+    await page.goto(`${engine.url}/${cluster}/journal`);
+    await page.getByTestId('journal-lines').waitFor(PATIENCE);
+    await page.evaluate(`
+      const seen = new MutationObserver(() => {
+        if (document.querySelector('[data-testid=key-detail]') === null) return;
+        seen.disconnect();
+        location.hash = '${cluster}/data';
+      });
+      seen.observe(document.body, { childList: true, subtree: true });
+      location.hash = '${cluster}/data/config%2Flimits';
+    `);
+    await shown(page.getByTestId('key-list'), /^config\//);
+    await isAt(`${cluster}/data`);
+  });
+
+  it('shows the tab that was clicked even if the browser has no time for rendering in the background', async () => {
+    await page.goto(`${engine.url}/${cluster}/access`);
+    const current = page.locator('main nav [aria-current=page]').last();
+    await shown(current, /^Access$/);
+    // React does such work in the messages of a channel.
+    await page.evaluate('void (MessagePort.prototype.postMessage = () => {})');
+    try {
+      await link('Backups and alerts').click();
+      await shown(current, /^Backups$/);
+    } finally {
+      await page.reload();
+    }
+  });
+
+  it('opens what an address names, and goes back', async () => {
+    await page.goto(`${engine.url}/${cluster}/journal`);
+    await page.getByTestId('journal-lines').waitFor(PATIENCE);
+    await page.goto(`${engine.url}/${cluster}/data/config%2Flimits`);
+    await shown(page.getByTestId('key-detail'), /config\/limits/);
+    await press('d');
+    await shown(page.getByTestId('key-list'), /^config\//);
+    await page.goto(`${engine.url}/#/host/host-3/journal`);
+    await shown(page.getByTestId('journal-lines'), /sshd.*Accepted publickey/s);
+    await page.goto(`${engine.url}/#/host/h-nobody01`);
+    await shown(page.locator('main'), /Host not found/);
+    await page.goBack();
+    await isAt('#/host/h-host0003/journal');
+    await press('Escape');
+    await isAt(`${cluster}/data`);
+  });
+
+  it('calls an outage one on every screen of the cluster and on its card, and leads to its end', async () => {
+    const band = page.getByTestId('outage');
+    // "changes" is the address of a tab of earlier releases.
+    for (const tab of [...clusterTabs, 'changes'] as const) {
+      await page.goto(`${engine.url}/${cluster}/${tab}`);
+      const current = () => page.locator('main [aria-current=page]').allInnerTexts();
+      await expect.poll(current, PATIENCE).toEqual(tabNames[tab === 'changes' ? 'settings' : tab]);
+      await shown(band, /Writes have stopped[^]*node-1, node-2 and node-3 on .* are stopped/);
+      const { bandTop, emptyBelow, sideways } = (await page.evaluate(SCROLLED_DOWN)) as Record<string, number>;
+      expect({ bandTop, sideways }, tab).toEqual({ bandTop: 0, sideways: 0 });
+      expect(emptyBelow, tab).toBeLessThan(2);
+    }
+    await page.goto(`${engine.url}/#/fleet`);
+    await shown(page.getByTestId('cluster-card').getByTestId('outage'), /Writes have stopped/);
+    await page.getByTestId('outage-end').click();
+    await shown(page.getByRole('dialog'), /Start node-1, node-2 and node-3[^]*2 of 5, no writes|0 of 5, no writes/);
+    await shown(page.getByTestId('preview-run'), /^Start node-1, node-2 and node-3$/);
+    await closePopup();
+    // Beside the band the card is a link still; it covers what stands on it.
+    await page.getByTestId('cluster-card').getByRole('term').first().click({ force: true });
+    await isAt(`${cluster}/overview`);
+  });
+
+  it('goes back and forward by buttons', async () => {
+    await page.goto(`${engine.url}/#/audit`);
+    await page.goto(`${engine.url}/#/settings`);
+    await page.getByRole('button', { name: /^Back/ }).click();
+    await isAt('#/audit');
+    await page.getByRole('button', { name: /^Forward/ }).click();
+    await isAt('#/settings');
+    await page.getByRole('button', { name: /^Back/ }).click();
+    await isAt('#/audit');
+  });
+
+  it('never scrolls sideways, nor beside its screen, in the smallest window', async () => {
+    await page.setViewportSize({ width: 960, height: 640 });
+    for (const screen of ['#/fleet', `${cluster}/overview`, `${cluster}/nodes`, '#/host/h-host0001/overview']) {
+      await page.goto(`${engine.url}/${screen}`);
+      await page.locator('main h1').waitFor(PATIENCE);
+      await page
+        .getByTestId(screen === '#/fleet' ? 'host-row-host-1' : 'outage')
+        .or(page.getByTestId('disks'))
+        .first()
+        .waitFor(PATIENCE);
+      const excess = `[document.querySelector('main'), document.documentElement].map((e) => e.scrollWidth - e.clientWidth)`;
+      expect(await page.evaluate(excess), screen).toEqual([0, 0]);
+      expect(await page.evaluate('document.documentElement.scrollHeight - innerHeight'), screen).toBe(0);
+    }
+    await page.setViewportSize({ width: 1280, height: 900 });
+  });
+
+  it('fits the overview of five nodes and its three charts into 1280 x 800, and previews a partition from there', async () => {
+    await page.setViewportSize({ width: 1280, height: 800 });
+    await page.goto(`${engine.url}/${cluster}/overview`);
+    await page.getByRole('figure', { name: 'Log progress' }).waitFor(PATIENCE);
+    await expect.poll(() => page.getByTestId('plot').count(), PATIENCE).toBe(3);
+    expect(await page.evaluate("document.querySelector('main').scrollHeight")).toBe(800);
+    await page.getByRole('button', { name: 'Partition' }).click();
+    await page.getByRole('menuitem', { name: 'Isolate node-4' }).click();
+    await shown(page.getByRole('dialog'), /Isolate node-4/);
+    await closePopup();
+  });
+
+  it('keeps theme and times when it is loaded anew', async () => {
+    const choose = async (name: string) => {
+      await tabTo(page.getByRole('button', { name, exact: true }));
+      await press('Enter');
+    };
+    /** The engine says that it was started an hour ago. */
+    const hoursSinceStart = async () => {
+      const since = /Since (\S+ \S+)\./.exec(await page.getByTestId('about').innerText())?.[1];
+      return Math.round((Date.now() - Date.parse(`${since}Z`)) / 3_600_000);
+    };
+    const background = () => page.evaluate('getComputedStyle(document.body).backgroundColor');
+    await press('g', 's');
+    await expect.poll(hoursSinceStart, PATIENCE).toBe(1 - 9);
+    const dark = await background();
+    await choose('Light');
+    await choose('UTC');
+    await page.reload();
+    await expect.poll(hoursSinceStart, PATIENCE).toBe(1);
+    expect(await background()).not.toBe(dark);
+    await choose('System');
+    await expect.poll(background).toBe(dark);
+  });
+
+  it('calls for an incident, and still knows after a reload since when it goes on and that it was seen', async () => {
+    const bell = page.getByTestId('incident-bell');
+    const list = page.getByTestId('incidents');
+    await expect.poll(() => bell.getAttribute('aria-label'), PATIENCE).toMatch(/[1-9] active, [1-9] unread/);
+    expect(await page.title()).toMatch(/^\([1-9]\) Settings/);
+    await tabTo(bell);
+    await press('Enter');
+    await shown(list, /orders-eu has no quorum\s+Fewer than 3 of 5 nodes work together/);
+    const began = /\d\d:\d\d:\d\d/.exec(await list.innerText())?.[0];
+    await closePopup();
+    await page.reload();
+    await expect.poll(() => bell.getAttribute('aria-label'), PATIENCE).toMatch(/[1-9] active, 0 unread/);
+    await bell.click();
+    expect(await list.innerText()).toContain(`${began} · for`);
+    await list.getByRole('link', { name: /has no quorum/ }).click();
+    await expect.poll(() => new URL(page.url()).hash, PATIENCE).toMatch(/^#\/incidents\/c-orders01\?from=/);
+  });
+
+  it('has no axe violation with anything open, dark or light', async () => {
+    const openings = {
+      palette: () => press('Control+k'),
+      keys: () => press('?'),
+      incidents: () => page.getByTestId('incident-bell').click(),
+      menu: () => page.getByRole('button', { name: 'More on orders-eu' }).click(),
+    };
+    await press('1');
+    for (const [name, open] of Object.entries(openings)) {
+      await open();
+      await popups().first().waitFor(PATIENCE);
+      expect(await axeFindsInBothThemes(page, '[role=dialog], [role=menu]'), name).toEqual([]);
+      await closePopup();
+    }
+    expect(opened.complaints).toEqual([]);
+  });
+});
+
+if (!runs) it('skipped: needs a build and Chromium (Debian: chromium)', ({ skip }) => skip());

@@ -1,0 +1,96 @@
+/** What the console says of hosts that are not well: made-up ones, judged by the engine's own rules. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Browser } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { root } from '../../fixtures/cli/synod.ts';
+import { serveFakeEngine } from '../../fixtures/fake-engine/serve.ts';
+import { axeFinds, type ConsolePage, hasChromium, launchBrowser, openConsole } from '../../fixtures/e2e/browser.ts';
+
+const runs = hasChromium && existsSync(join(root, 'dist/app/index.html'));
+const PATIENCE = { timeout: 20_000 };
+
+describe.skipIf(!runs)('hosts that are not well', { timeout: 60_000 }, () => {
+  let engine: Awaited<ReturnType<typeof serveFakeEngine>>;
+  let browser: Browser;
+  let opened: ConsolePage;
+
+  beforeAll(async () => {
+    engine = await serveFakeEngine({ app: join(root, 'dist/app'), port: 0, scenario: 'sick' });
+    browser = await launchBrowser();
+    opened = await openConsole(browser, engine.url, { colorScheme: 'dark', width: 1280, height: 900 });
+  });
+  afterAll(async () => {
+    await browser?.close();
+    await engine?.close();
+  });
+
+  const at = (id: string) => opened.page.getByTestId(id);
+  const shown = (id: string, wanted: RegExp) => expect.poll(() => at(id).innerText(), PATIENCE).toMatch(wanted);
+  const link = (name: string) => opened.page.getByRole('link', { name, exact: true });
+  const rows = () => opened.page.getByRole('rowheader').allInnerTexts();
+
+  async function openHost(name: string): Promise<void> {
+    await opened.page.getByRole('link', { name: /^Fleet/ }).click();
+    await link(name).click();
+    await opened.page.getByRole('heading', { name, level: 1 }).waitFor(PATIENCE);
+  }
+
+  it('stand first in the fleet, each with its reason, and sort by a column', async () => {
+    await shown('host-row-host-2', /SMART says that it is failing.*and 4 more/s);
+    await expect.poll(rows, PATIENCE).toEqual(['host-2', 'host-5', 'host-3', 'host-4', 'host-6', 'host-1']);
+    await shown('host-row-host-5', /Last answer .* ago\. The figures are from then\. .*did not answer/);
+    await opened.page.getByRole('button', { name: 'clock' }).click();
+    await expect.poll(async () => (await rows())[0], PATIENCE).toBe('host-6');
+    expect(await axeFinds(opened.page)).toEqual([]);
+  });
+
+  it('with a failing drive: what has changed of it and what that means', async () => {
+    await openHost('host-2');
+    await shown('host-answer', /Critical/);
+    await shown('busiest-programs', /93 %\s+zstd nightly-backup\.service/);
+    await link('Hardware').click();
+    await shown('storage-chain', /md0\s+being rebuilt, 37 % done.*sdb\s+missing.*VBG2J77A/s);
+    await shown('network-cards', /eno2\s+bond0\s+up\s+1 Gbit/);
+    await shown('drive-/dev/sda', /Reallocated_Sector_Ct 0 → 24 since .*surface or its cells are wearing out/s);
+    await shown('node-watches', /SMART of one drive\. Nobody is told.*it is failing/s);
+    expect(await axeFinds(opened.page)).toEqual([]);
+    await opened.page.getByRole('button', { name: 'Accept these changes…' }).click();
+    await at('accept-drives').click();
+    await expect.poll(() => opened.page.getByRole('dialog').count(), PATIENCE).toBe(0);
+    await expect.poll(() => at('drive-/dev/sda').innerText(), PATIENCE).not.toMatch(/0 → 24/);
+  });
+
+  it('with a disk that fills: when it will be full', async () => {
+    await openHost('host-3');
+    await shown('host-why', /Disk \/var\/lib\/synod: 89 % of its space is used/);
+    await shown('disks', /in about 3 d\b/);
+    expect(await axeFinds(opened.page)).toEqual([]);
+  });
+
+  it('with memory errors, and with a clock that is off', async () => {
+    await openHost('host-4');
+    await shown('host-why', /41 errors were corrected/);
+    await openHost('host-6');
+    await shown('host-why', /Clock: It is 2400 ± 2 ms/);
+  });
+
+  it('that have vanished: unknown, since when, and why', async () => {
+    await openHost('host-5');
+    await shown('host-answer', /Unknown/);
+    await shown('host-why', /been unreachable for .*did not answer within 5 s.*Last answer at/);
+    await shown('findings', /does not answer, so it cannot be checked/);
+    expect(await axeFinds(opened.page)).toEqual([]);
+  });
+
+  it('say what they cannot tell, and why', async () => {
+    await openHost('host-1');
+    await shown('host-answer', /Healthy/);
+    await shown('findings', /drives\s+smartctl is not installed/);
+    await link('Setup').click();
+    expect(await axeFinds(opened.page)).toEqual([]);
+    expect(opened.complaints).toEqual([]);
+  });
+});
+
+if (!runs) it('skipped: needs a build and Chromium (Debian: chromium)', ({ skip }) => skip());

@@ -1,0 +1,56 @@
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { FileStreamReader } from '../../../../cluster-node/formats/file-stream.ts';
+import {
+  listBackups,
+  listPieceFiles,
+  readBackupFile,
+  readPieceFiles,
+} from '../../../../electron/engine/changes/backup/place-scripts.ts';
+
+describe.skipIf(process.platform !== 'linux')('reading backups on a host', () => {
+  let folder = '';
+  const run = (shell: unknown) => {
+    const { command, stdin: input } = shell as { command: string; stdin?: string };
+    return spawnSync('sh', ['-c', command], { encoding: 'utf8', input });
+  };
+  const read = (name: string, isHomePlace = false) =>
+    run(readBackupFile.shell({ path: join(folder, name), asNode: false, isHomePlace }));
+  beforeAll(() => {
+    folder = realpathSync(mkdtempSync(join(tmpdir(), 'sy-links-')));
+    for (const name of ['secret', 'a.c-1.1.backup', 'a.c-1.1.backup.json', 'a.c-1.2.backup', 'a.c-1.3.backup.json'])
+      writeFileSync(join(folder, name), name);
+    for (const name of ['a.c-1.2.backup.json', 'a.c-1.3.backup']) symlinkSync('secret', join(folder, name));
+    symlinkSync('.', join(folder, 'link'));
+  });
+  afterAll(() => rmSync(folder, { recursive: true }));
+
+  it('follows no link to a file', () => {
+    const listed = run(listBackups.shell({ path: folder, asNode: false, clusterId: null, mayBeMissing: false }));
+    expect(listed).toMatchObject({ status: 0, stdout: 'a.c-1.1.backup.json\n' });
+    expect(read('a.c-1.3.backup')).toMatchObject({ status: 1, stdout: '' });
+  });
+
+  it('lists pieces, and reads many up to the first that is no plain file', () => {
+    const at = { path: folder, asNode: false };
+    const list = () => run(listPieceFiles.shell({ ...at, clusterId: 'c-1' }));
+    expect(list()).toMatchObject({ status: 0, stdout: '' });
+    mkdirSync(join(folder, 'c-1.log'));
+    writeFileSync(join(folder, 'c-1.log/a'), '12\n3');
+    writeFileSync(join(folder, 'c-1.log/empty'), '');
+    symlinkSync('../secret', join(folder, 'c-1.log/link'));
+    expect(list().stdout.split('\n').sort()).toEqual(['', 'c-1.log/a', 'c-1.log/empty']);
+    const names = ['a', 'empty', 'a', 'link', 'a'].map((name) => `c-1.log/${name}`);
+    const { status, stdout } = run(readPieceFiles.shell({ ...at, names }));
+    const parts = new FileStreamReader().add(Buffer.from(stdout)).map((part) => part && Buffer.from(part).toString());
+    expect({ status, parts }).toEqual({ status: 1, parts: ['12\n3', null, null, '12\n3', null] });
+  });
+
+  it.skipIf(process.getuid?.() !== 0)('follows no link to a folder as root, unless the nodes are root too', () => {
+    expect(read('link/a.c-1.1.backup')).toMatchObject({ status: 1, stdout: '' });
+    expect(read('link/a.c-1.1.backup', true)).toMatchObject({ status: 0, stdout: 'a.c-1.1.backup' });
+  });
+});

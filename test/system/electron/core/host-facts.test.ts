@@ -1,0 +1,84 @@
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmdirSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
+import { cpus, hostname, tmpdir, totalmem } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { factsScript, parseFacts } from '../../../../electron/engine/hosts/registry/facts.ts';
+
+const at = { host: 'alpha', nowUnixMs: 5 };
+
+describe('facts of a host', () => {
+  it.skipIf(process.platform !== 'linux')('are gathered from a real shell', async () => {
+    const server = createServer().listen(0, '127.0.0.21');
+    await once(server, 'listening');
+    const { port } = server.address() as AddressInfo;
+    const stdout = execFileSync('sh', ['-s'], { input: factsScript({ address: '127.0.0.21' }), encoding: 'utf8' });
+    const gathered = parseFacts(stdout, at);
+    server.close();
+    expect(gathered.facts).toMatchObject({ hostname: hostname(), gatheredAtUnixMs: 5 });
+    expect(gathered.facts.os).toBe(
+      execFileSync('sh', ['-c', '. /etc/os-release; printf %s "$PRETTY_NAME"']).toString(),
+    );
+    expect(gathered.facts.homeFreeBytes).toBeGreaterThan(0);
+    expect(gathered.facts.cpuCount).toBe(cpus().length);
+    expect(gathered.facts.memoryBytes).toBe(totalmem());
+    expect(gathered.homeWritable).toBe(true);
+    expect(gathered.homeDisk?.options).toContain('rw');
+    expect(gathered.listeners).toContainEqual({ address: '127.0.0.21', port });
+    expect(Math.abs((gathered.hostUnixMs ?? 0) - Date.now())).toBeLessThan(10_000);
+  });
+
+  it.skipIf(process.platform !== 'linux')('believe what is known of the login, and do not ask it again', () => {
+    const known = { user: 'o’brien the first', privilege: 'none', libc: 'glibc 2.31' } as const;
+    const stdout = execFileSync('sh', ['-s'], {
+      input: factsScript({ address: '127.0.0.21' }, known),
+      encoding: 'utf8',
+    });
+    expect(parseFacts(stdout, at).facts).toMatchObject(known);
+  });
+
+  it.skipIf(process.getuid?.() !== 0)(
+    'know a home that is mounted noexec, also with a blank in its name (needs root: mount)',
+    () => {
+      const home = mkdtempSync(join(tmpdir(), 'synod 5% home '));
+      execFileSync('mount', ['-t', 'tmpfs', '-o', 'noexec,size=1m,nr_inodes=64', 'synod 1 test', home]);
+      try {
+        const env = { ...process.env, HOME: home };
+        const stdout = execFileSync('sh', ['-s'], {
+          input: factsScript({ address: '127.0.0.21' }),
+          encoding: 'utf8',
+          env,
+        });
+        expect(parseFacts(stdout, at)).toMatchObject({
+          homeDisk: {
+            type: 'tmpfs',
+            mountPoint: home,
+            totalBytes: 2 ** 20,
+            freeInodes: 63,
+            options: expect.arrayContaining(['noexec']),
+          },
+          facts: { homeFreeBytes: 2 ** 20 },
+        });
+      } finally {
+        execFileSync('umount', [home]);
+        rmdirSync(home);
+      }
+    },
+  );
+
+  it.skipIf(process.platform !== 'linux')('have the time of any date that tells nanoseconds', () => {
+    const stdout = execFileSync('sh', ['-s'], { input: factsScript({ address: '127.0.0.21' }), encoding: 'utf8' });
+    const read = (clock: string) => parseFacts(`${stdout}clock=${clock}\n`, at).hostUnixMs;
+    expect(['1777165239.094933752', '1777165239.94933752', '1777165239.%N'].map(read)).toEqual([
+      1_777_165_239_094,
+      1_777_165_239_094,
+      null,
+    ]);
+  });
+
+  it('refuses what is not its own output', () => {
+    expect(() => parseFacts('Welcome to alpha!\nhome=/home/ops\n', at)).toThrow(/did not describe itself/);
+  });
+});

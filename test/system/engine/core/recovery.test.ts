@@ -1,0 +1,252 @@
+/**
+ * A cluster of an earlier release loses two hosts of three. It is recovered, with interruptions, and its former members
+ * come back. Later it loses its majority again. The judge is a client that keeps its endpoints and files throughout.
+ * Its other branches are in test/system/simulation/core/stories/recovery.ts.
+ */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { nodeExitCodes } from '../../../../cluster-node/contract/exit-codes.ts';
+import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import { DemoCluster, type DemoNode } from '../../../../electron/cli/demo/endpoints.ts';
+import { KEY_PREFIX, Writer } from '../../../../electron/cli/demo/writer.ts';
+import { waysOut } from '../../../../electron/cli/stopped.ts';
+import type { ClusterView } from '../../../../electron/contract/model.ts';
+import type { EngineResources } from '../../../../electron/engine/engine.ts';
+import { labUp } from '../../../../electron/engine/hosts/lab/lab.ts';
+import { labRootFor } from '../../../../electron/engine/hosts/lab/lab-place.ts';
+import type { LabState } from '../../../../electron/engine/hosts/lab/lab-state.ts';
+import { slowTimeouts } from '../../../fixtures/light.ts';
+import { COMMIT_OF, hasReleased, releasedBundle } from '../../../fixtures/released-bundle.ts';
+import { until } from '../../../fixtures/until.ts';
+import {
+  buildResources,
+  cleanUp,
+  type EngineUnderTest,
+  ended,
+  makeStateDir,
+  snapshotWhere,
+  startEngine,
+  succeeded,
+  withSmallRuntime,
+} from '../../../fixtures/engine/engine-under-test.ts';
+import { expireCertificates } from '../../../fixtures/engine/expired.ts';
+import { killAtStep } from '../../../fixtures/engine/kill-engine.ts';
+import { LabAddresses } from '../../../fixtures/engine/lab-addresses.ts';
+import { beginRecovery } from '../../../fixtures/engine/recovery.ts';
+import { trusted } from '../../../fixtures/engine/two-consoles.ts';
+
+const runs = process.platform === 'linux' && hasReleased();
+
+describe.skipIf(!runs)('a lost majority (skipped without Linux and the released commits)', { timeout: 240_000 }, () => {
+  const [stateDir, labDir] = [makeStateDir(), makeStateDir()];
+  const addresses = new LabAddresses(labDir);
+  const sshPorts = new Map<string, number>();
+  const byHand: ChildProcess[] = [];
+  const name = 'orders';
+  let resources: EngineResources;
+  let earlierBundle = '';
+  let lab: LabState;
+  let under: EngineUnderTest;
+  let clusterId = '';
+  let clients: DemoCluster;
+  let survivor: DemoNode;
+  let acknowledged: ReadonlyMap<string, string>;
+
+  const answerAgain = async (host: string) => {
+    const address = lab.hosts.find((one) => one.name === host)?.address ?? '';
+    const at = await addresses.answersAt(host, address, { port: sshPorts.get(host) ?? 0 });
+    sshPorts.set(host, at.port);
+    return at;
+  };
+  const clusterWhere = async (holds: (cluster: ClusterView) => boolean) =>
+    (await snapshotWhere(under.client, ({ clusters }) => clusters.some(holds))).clusters[0] as ClusterView;
+  const placeOf = (host: number, nodeId: string) => hostPlace('home', lab.hosts[host - 1]?.home ?? '').node(nodeId);
+  const runByHand = (bundle: string, config: string) => {
+    const child = spawn(process.execPath, [bundle, 'run', '--config', config], { stdio: 'ignore' });
+    byHand.push(child);
+    return child;
+  };
+  const exitCodeOf = async (child: ChildProcess) => child.exitCode ?? ((await once(child, 'exit'))[0] as number);
+  const expectAllWrites = async () => {
+    const found = new Map<string, string>();
+    for await (const { key, value } of survivor.client.listPrefix(KEY_PREFIX))
+      found.set(Buffer.from(key).toString(), Buffer.from(value).toString());
+    expect([...acknowledged].filter(([key, value]) => found.get(key) !== value)).toEqual([]);
+  };
+
+  beforeAll(async () => {
+    const dist = join(labDir, 'dist');
+    resources = withSmallRuntime(await buildResources(dist), dist);
+    earlierBundle = releasedBundle(COMMIT_OF['0.1.1']);
+    const server = { execPath: process.execPath, script: resources.labServerPath ?? '' };
+    lab = await labUp({ root: labRootFor(labDir), hosts: 3, server });
+    under = await startEngine(
+      stateDir,
+      { ...resources, nodeBundlePath: earlierBundle, nodeBundleVersion: '0.1.0' },
+      slowTimeouts,
+    );
+    const login = { user: lab.user, auth: { kind: 'key', path: lab.clientKeyPath } } as const;
+    const hostIds: string[] = [];
+    for (const host of lab.hosts)
+      hostIds.push(
+        (await trusted(under.client, { name: host.name, ...login, ...(await answerAgain(host.name)) })).hostId,
+      );
+    const created = await under.client.clusters.create({ name, hostIds, peerPort: null, clientPort: null });
+    await succeeded(under.client, created.operationId);
+    clusterId = created.clusterId;
+    clients = await DemoCluster.connect(under.client);
+    survivor = clients.nodes[0] as DemoNode;
+    const writer = new Writer(clients.nodes.map(({ client }) => client)).start(4);
+    await writer.progress(200, 60_000);
+    await writer.stop();
+    acknowledged = writer.acknowledged;
+    await expectAllWrites();
+    await under.engine.close();
+    under = await startEngine(stateDir, resources);
+  }, 120_000);
+  afterAll(async () => {
+    for (const child of byHand) child.kill('SIGKILL');
+    clients?.close();
+    // A failed test may have left it closed.
+    await under.engine.close().catch(() => undefined);
+    addresses.close();
+    await cleanUp(labDir);
+    await cleanUp(stateDir);
+  });
+
+  it('is not what a console sees that has only lost SSH to two hosts', async () => {
+    addresses.close((host) => host !== 'host-1');
+    const { refusals } = await under.client.recoveries.preview({ clusterId });
+    expect(refusals.join()).toMatch(/has a quorum|is not lost/);
+    const order = { clusterId, survivors: [survivor.nodeId], confirmName: name, why: null };
+    const { failure } = await ended(under.client, (await under.client.recoveries.run(order)).operationId);
+    expect(failure?.message).toMatch(/has a quorum|is not lost/);
+  });
+
+  it('is named by the status, and its account counts on the memory of a node whose log was deleted', async () => {
+    for (const host of ['host-2', 'host-3']) await addresses.cutPower(host);
+    const cluster = await clusterWhere(({ hasLostMajority }) => hasLostMajority === true);
+    expect(waysOut(cluster, []).join()).toContain('cluster recover orders');
+    const revision = cluster.nodes[0]?.sample?.revision;
+    const { nodes, account, warnings } = await under.client.recoveries.preview({ clusterId });
+    expect(nodes.map(({ disk, survives }) => [disk, survives])).toEqual([
+      ['read', true],
+      ['away', false],
+      ['away', false],
+    ]);
+    expect(account).toMatchObject({ isComplete: false, lostSlots: 0, emptySlots: 0, knownUntilUnixMs: null });
+    expect(warnings.join()).toMatch(/can form a quorum[^]*earlier release does not stand down by itself/);
+
+    rmSync(join(placeOf(1, survivor.nodeId).dataDir, 'log'), { recursive: true });
+    const without = await under.client.recoveries.preview({ clusterId });
+    expect(without.runs[0]).toMatch(/^Save the state of node-1/);
+    expect(without.account?.entries[0]?.text).toContain(`revision ${revision},`);
+  });
+
+  it('is recovered with every write, although the console is killed before and after the step that decides', async () => {
+    const before = (await survivor.client.range({ key: Uint8Array.of(1), serializable: true })).header;
+    await under.engine.close();
+    for (const step of ['Build the snapshot', 'Start node'])
+      await killAtStep({ stateDir, resources, work: ['recover', name] }, step);
+    under = await startEngine(stateDir, resources);
+    const { preview, operationId } = await beginRecovery(under.client, { clusterId, name });
+    expect(preview.title).toBe('Finish the recovery of orders');
+    await succeeded(under.client, operationId);
+    const { header } = await until('a write', () => survivor.client.put('after', 'recovery'));
+    await expectAllWrites();
+    expect(header?.clusterId).toBe(before?.clusterId);
+    expect(header?.revision).toBeGreaterThan((before?.revision ?? 0n) + 1_000_000_000n);
+    expect(header?.raftTerm).toBeGreaterThan(10n ** 12n);
+    expect(readdirSync(join(placeOf(1, survivor.nodeId).dataDir, 'generation-1'))).toContain('superblock');
+    const cluster = await clusterWhere(({ quorum }) => quorum.working === 1);
+    expect(cluster.unfinished.join()).toMatch(/node-2 on host-2 is a former member that was not reached/);
+  });
+
+  it('refuses former members of an earlier release, and stops them for good when their hosts answer', async () => {
+    const [, second, third] = clients.nodes as [DemoNode, DemoNode, DemoNode];
+    const start = ({ memberSlot, nodeId }: DemoNode) => runByHand(earlierBundle, placeOf(memberSlot, nodeId).config);
+    const running = [start(second), start(third)];
+    // What the preview warned of.
+    await until('the former members serve', () => second.client.put('beside', 'the recovered cluster'));
+    expect(await second.client.get('after')).toBeNull();
+    expect(await survivor.client.get('beside')).toBeNull();
+    // A node that was started by hand has no supervisor through which a console could stop it.
+    await Promise.all(running.map((child) => (child.kill(), once(child, 'exit'))));
+    const nodeDir = placeOf(2, second.nodeId).configDir;
+    byHand.push(spawn(process.execPath, [earlierBundle, 'supervise', '--node-dir', nodeDir], { stdio: 'ignore' }));
+    // With or without the key: alone, it may not know that its last write was decided.
+    await until('node-2 answers', () => second.client.range({ key: Buffer.from('beside'), serializable: true }));
+
+    await under.engine.close();
+    for (const host of ['host-2', 'host-3']) await answerAgain(host);
+    // As after a recovery by another console.
+    const { config } = placeOf(3, third.nodeId);
+    const own = readFileSync(config, 'utf8');
+    const generation = { number: 2, startedAtUnixMs: 1, nextMemberSlot: 4 };
+    writeFileSync(config, JSON.stringify({ ...(JSON.parse(own) as object), generation }, null, 2));
+    under = await startEngine(stateDir, resources);
+    await clusterWhere(({ unfinished }) => /node-3 on host-3 was not stopped: .* two clusters/.test(unfinished.join()));
+    await under.engine.close();
+    writeFileSync(config, own);
+    under = await startEngine(stateDir, resources);
+    await clusterWhere(({ unfinished }) => unfinished.filter((text) => text.includes('stopped for good')).length === 2);
+    await expect(second.client.get('beside', { serializable: true })).rejects.toBeInstanceOf(Error);
+    expect(await exitCodeOf(start(third))).toBe(nodeExitCodes.dataRefused);
+    expect(existsSync(join(placeOf(3, third.nodeId).dataDir, 'log'))).toBe(true);
+  });
+
+  it('takes a new node in place of a former member', async () => {
+    const { nodeId, hostId } = clients.nodes[1] as DemoNode;
+    const node = { hostId, dataFolder: null, peerPort: null, clientPort: null };
+    const change = { kind: 'replace', clusterId, nodeId, ...node } as const;
+    const order = { change, confirmName: 'node-2', acceptOutage: false, why: null };
+    await succeeded(under.client, (await under.client.clusters.changeMembers(order)).operationId);
+    const { nodes } = await clusterWhere(({ quorum }) => quorum.working === 2);
+    expect(nodes.map((one) => one.name)).toEqual(['node-1', 'node-4']);
+    expect(await until('node-4 answers', () => clients.nodes[1]?.client.get('after'))).not.toBeNull();
+  });
+
+  it('is recovered from an expired node that cannot start, and a former member of this release stands down by itself', async () => {
+    const cluster = await clusterWhere(() => true);
+    const [, lost] = cluster.nodes;
+    const lease = await survivor.client.grantLease(3600);
+    const lastWriteAtUnixMs = Date.now();
+    await survivor.client.put('second', 'generation');
+    for (const host of ['host-2', 'host-1']) await addresses.cutPower(host);
+    const { dataDir } = placeOf(1, survivor.nodeId);
+    rmSync(join(dataDir, 'superblock'));
+    await answerAgain('host-1');
+    await under.engine.close();
+    await expireCertificates({ stateDir, cluster, homes: [lab.hosts[0]?.home ?? ''] }, 'nodes');
+    under = await startEngine(stateDir, resources);
+    const { remedies } = await under.client.recoveries.preview({ clusterId });
+    expect(remedies).toEqual([{ kind: 'rotateCertificates', cluster: name }]);
+    const renewal = await under.client.clusters.rotateCertificates({
+      clusterId,
+      authority: false,
+      hold: false,
+      why: null,
+    });
+    await succeeded(under.client, renewal.operationId);
+    const { preview, operationId } = await beginRecovery(under.client, { clusterId, name });
+    expect(preview.nodes.map(({ name: node, survives }) => [node, survives])).toEqual([
+      ['node-1', true],
+      ['node-3', false],
+      ['node-4', false],
+    ]);
+    expect(preview.nodes[0]?.found).toContain('its superblock is lost');
+    expect(preview.account?.knownUntilUnixMs).toBeLessThan(lastWriteAtUnixMs + 2000);
+    await succeeded(under.client, operationId);
+    expect(await until('a read', () => survivor.client.get('second'))).not.toBeNull();
+    expect(await survivor.client.renewLease(lease)).toBe(false);
+    await expectAllWrites();
+
+    const place = placeOf(2, lost?.nodeId ?? '');
+    expect(await exitCodeOf(runByHand(resources.nodeBundlePath, place.config))).toBe(nodeExitCodes.superseded);
+    expect(readFileSync(join(place.dataDir, 'superseded'), 'utf8')).toContain(`${clusterId}/3/`);
+    expect(await exitCodeOf(runByHand(resources.nodeBundlePath, place.config))).toBe(nodeExitCodes.superseded);
+  });
+});

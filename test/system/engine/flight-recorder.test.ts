@@ -1,0 +1,156 @@
+/** Real nodes suffer while no console runs. The next console explains it and fills its gaps, also from a dead cluster. */
+import { execFileSync } from 'node:child_process';
+import { globSync, readFileSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { readRecording } from '../../../cluster-node/recorder/read.ts';
+import type { EngineResources } from '../../../electron/engine/engine.ts';
+import { until } from '../../fixtures/until.ts';
+import {
+  buildResources,
+  cleanUp,
+  type EngineUnderTest,
+  makeStateDir,
+  startEngine,
+  succeeded,
+  withSmallRuntime,
+} from '../../fixtures/engine/engine-under-test.ts';
+
+const PATIENCE_MS = 90_000;
+
+interface Node {
+  readonly nodeId: string;
+  readonly pid: number;
+  readonly dataDir: string;
+}
+
+describe('the flight recorder', { timeout: 180_000 }, () => {
+  const stateDir = makeStateDir();
+  let resources: EngineResources;
+  let under: EngineUnderTest;
+  let clusterId: string;
+  let victim: Node;
+  let sleeper: Node;
+  let witness: Node;
+  const closed = { fromUnixMs: 0, toUnixMs: 0 };
+
+  const eventually = <T>(what: string, ask: Parameters<typeof until<T>>[1]) =>
+    until<T>(what, () => sleep(200).then(ask), PATIENCE_MS);
+  const recordsSeconds = ({ dataDir }: Node, count: number) => {
+    const fromNow = { fromUnixMs: Date.now(), toUnixMs: Number.POSITIVE_INFINITY };
+    return eventually('more samples', async () => (await readRecording(dataDir, fromNow)).samples.length >= count);
+  };
+  const explained = (period: typeof closed) =>
+    eventually('all records are read', async () => {
+      const explanation = await under.client.causes.explain({ clusterId, ...period });
+      return !explanation.notKnown.join().includes('could not be read') && explanation;
+    });
+  const timelineOf = async ({ nodeId }: Node) => {
+    const events = await under.client.events.list({ clusterId, beforeEventId: null, limit: 500 });
+    return events
+      .filter((event) => event.nodeId === nodeId && event.atUnixMs >= closed.fromUnixMs)
+      .map(({ text }) => text);
+  };
+  const killAndWait = async (node: Node) => {
+    process.kill(Number(readFileSync(join(node.dataDir, 'lock-owner'), 'utf8').slice('pid '.length)), 'SIGKILL');
+    await recordsSeconds(node, 2);
+  };
+
+  beforeAll(async () => {
+    const build = join(stateDir, 'build');
+    resources = withSmallRuntime(await buildResources(build), build);
+    under = await startEngine(stateDir, resources);
+    await succeeded(under.client, (await under.client.lab.tryIt({ nodes: 3 })).operationId);
+    const cluster = await eventually('all nodes answer', async () =>
+      (await under.client.fleet.get()).clusters.find(({ nodes }) => nodes.every(({ sample }) => sample)),
+    );
+    clusterId = cluster.clusterId;
+    [victim, sleeper, witness] = cluster.nodes.map(({ nodeId, sample }) => {
+      const config = readFileSync(`/proc/${sample?.pid}/cmdline`, 'utf8').split('\0').at(-2) ?? '';
+      return { nodeId, pid: sample?.pid, dataDir: join(dirname(config), 'data') };
+    }) as [Node, Node, Node];
+    await under.engine.close();
+    closed.fromUnixMs = Date.now();
+    await recordsSeconds(victim, 3);
+    await killAndWait(victim);
+    process.kill(sleeper.pid, 'SIGSTOP');
+    await killAndWait(victim).finally(() => process.kill(sleeper.pid, 'SIGCONT'));
+    await recordsSeconds(sleeper, 1);
+    closed.toUnixMs = Date.now();
+    under = await startEngine(stateDir, resources);
+  }, 300_000);
+
+  afterAll(async () => {
+    await under?.engine.close();
+    await cleanUp(stateDir);
+  }, 60_000);
+
+  it('explains what happened while the console was closed', async () => {
+    const { causes } = await explained(closed);
+    const of = ({ nodeId }: Node) => JSON.stringify(causes.filter(({ nodeIds }) => nodeIds.includes(nodeId)));
+    // The kernel counts its kills for the whole machine, on which other tests run out of memory on purpose.
+    expect(of(victim)).toMatch(/was killed|lack of memory/);
+    expect(of(sleeper)).toMatch(/paused for [\d.]+ s/);
+    expect(of(witness)).not.toMatch(/was killed|lack of memory/);
+  });
+
+  it('fills the history and the timeline, with each event once', async () => {
+    const ends = async () => (await timelineOf(victim)).filter((text) => /was killed|lack of memory/.test(text));
+    const starts = async () => (await timelineOf(victim)).filter((text) => text === 'started');
+    await eventually(
+      'the runs are in the timeline',
+      async () => (await ends()).length >= 2 && (await starts()).length >= 2,
+    );
+    expect([(await ends()).length, (await starts()).length]).toEqual([2, 2]);
+    const key = `${witness.nodeId}/residentBytes`;
+    await eventually('the history is filled', async () => {
+      const { series } = await under.client.history.query({
+        keys: [key],
+        fromUnixMs: closed.fromUnixMs + 1000,
+        toUnixMs: closed.toUnixMs - 1000,
+      });
+      return (series[key] ?? []).filter((bytes) => bytes !== null).length >= 3;
+    });
+  });
+
+  it('is read from a dead cluster, and names who stopped it', async () => {
+    const fromUnixMs = Date.now();
+    const { nodeId: target } = await eventually(
+      'a leader',
+      async () => (await under.client.fleet.get()).clusters[0]?.leader,
+    );
+    const idle = await under.client.actions.run({ kind: 'failover', clusterId, target });
+    expect((await succeeded(under.client, idle.operationId)).outcome).toContain('nothing to do');
+    for (const { nodeId } of [victim, sleeper, witness])
+      await eventually('the node is stopped', async () =>
+        succeeded(under.client, (await under.client.actions.run({ kind: 'nodeStop', clusterId, nodeId })).operationId),
+      );
+    const { causes } = await explained({ fromUnixMs, toUnixMs: Date.now() + 5000 });
+    const texts = causes.filter(({ cause }) => cause === 'stopped').map(({ text }) => text);
+    expect(texts).toEqual(Array(3).fill(expect.stringMatching(/was stopped by .+ and has not started again/)));
+    expect(causes.map(({ cause }) => cause)).not.toContain('failover');
+  });
+
+  it('tells a start that fails before the node can record it, and what to do', async () => {
+    const fromUnixMs = Date.now();
+    const keys = globSync(join(witness.dataDir, '../tls/*key*'));
+    expect(keys).not.toEqual([]);
+    for (const key of keys) rmSync(key);
+    await under.client.actions.run({ kind: 'nodeStart', clusterId, nodeId: witness.nodeId });
+    const found = await eventually('the failed start is a cause', async () =>
+      (await explained({ fromUnixMs, toUnixMs: Date.now() })).causes.find(({ cause }) => cause === 'filesUnusable'),
+    );
+    expect(found.nodeIds).toEqual([witness.nodeId]);
+    expect(found.remedies?.map(({ kind }) => kind)).toEqual(['showLog', 'showPlan', 'startNode']);
+  });
+
+  it('is printed by inspect', () => {
+    const words = [resources.nodeBundlePath, 'inspect', '--data', victim.dataDir, '--recording'];
+    const inspect = (...more: string[]) =>
+      execFileSync(process.execPath, [...words, ...more], { encoding: 'utf8', stdio: 'pipe' });
+    expect(inspect()).toMatch(/sample +leader.*runBegan +starts again after it.*runEnded +was stopped/s);
+    expect(JSON.parse(inspect('--json', '--to', '2020-01-01'))).toEqual({ samples: [], events: [] });
+    expect(() => inspect('--from', 'noon')).toThrow(/--from noon: expected a date and time/);
+  });
+});

@@ -1,0 +1,84 @@
+/**
+ * What the engine says of a cluster that serves though its nodes do not all reach each other: never that writes have stopped, nor that
+ * nobody leads, while clients write without a pause.
+ */
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { until } from '../../fixtures/until.ts';
+import { DemoCluster } from '../../../electron/cli/demo/endpoints.ts';
+import { pause, Writer } from '../../../electron/cli/demo/writer.ts';
+import type { ClusterView, Link } from '../../../electron/contract/model.ts';
+import { between, majoritiesRing } from '../../../electron/contract/partitions.ts';
+import { allowedSkips } from '../../run/skips.ts';
+import {
+  buildResources,
+  cleanUp,
+  type EngineUnderTest,
+  makeStateDir,
+  startEngine,
+  succeeded,
+  withSmallRuntime,
+} from '../../fixtures/engine/engine-under-test.ts';
+
+const five = [1, 2, 3, 4, 5];
+/** Older than all that the engine goes by: samples come once a second, and are good for three. */
+const STEADY_MS = 4000;
+/** Shorter than it takes to elect a leader. */
+const PAUSE_MS = 300;
+const LOOKS = 20;
+const PATIENCE_MS = 60_000;
+
+const partitions: Record<string, (leader: number) => Link[]> = {
+  'a chain': () => five.flatMap((from) => five.filter((to) => Math.abs(from - to) > 1).map((to) => ({ from, to }))),
+  'a star around the leader': (leader) => between(five.filter((one) => one !== leader).map((one) => [one])),
+  'a ring of majorities': () => majoritiesRing(five),
+};
+
+describe('a cluster that serves in a partial partition', { timeout: 180_000 }, () => {
+  const stateDir = makeStateDir();
+  let under: EngineUnderTest;
+  let clients: DemoCluster;
+  let writer: Writer;
+
+  beforeAll(async () => {
+    const build = join(stateDir, 'build');
+    under = await startEngine(stateDir, withSmallRuntime(await buildResources(build), build));
+    await succeeded(under.client, (await under.client.lab.tryIt({ nodes: 5 })).operationId);
+    clients = await DemoCluster.connect(under.client);
+    writer = new Writer(
+      clients.nodes.map((node) => node.client),
+      { pauseMs: 20 },
+    );
+    writer.start(5);
+  }, 180_000);
+  afterAll(async () => {
+    await writer?.stop();
+    clients?.close();
+    await under?.engine.close();
+    await cleanUp(stateDir);
+  }, 60_000);
+
+  const cluster = async (): Promise<ClusterView> => (await under.client.fleet.get()).clusters[0] as ClusterView;
+
+  it.for(Object.entries(partitions))('%s', async ([, linksAround], { skip }) => {
+    const { clusterId, leader } = await until('all five follow one leader', async () => {
+      const view = await cluster();
+      return view.leader?.believedBy === 5 && view;
+    });
+    const links = linksAround(leader?.memberSlot ?? 1);
+    const cut = await under.client.actions.run({ kind: 'partition', clusterId, links, ttlMs: 2 * PATIENCE_MS });
+    await succeeded(under.client, cut.operationId);
+    const cutAtMs = performance.now();
+    const said: string[] = [];
+    while (said.length < LOOKS && performance.now() - cutAtMs < PATIENCE_MS) {
+      await pause(200);
+      const { health, leader } = await cluster();
+      const now = performance.now();
+      if (now - cutAtMs < STEADY_MS || writer.longestGapMs(now - STEADY_MS) > PAUSE_MS) continue;
+      said.push(`${leader === null ? 'nobody leads' : 'led'}, ${health.level}: ${health.headline.split(',')[0]}`);
+    }
+    await succeeded(under.client, (await under.client.actions.run({ kind: 'healAll', clusterId })).operationId);
+    if (said.length === 0) skip(allowedSkips.constantElections);
+    expect(new Set(said)).toEqual(new Set(['led, warn: Ready for writes']));
+  });
+});

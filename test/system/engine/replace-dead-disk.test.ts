@@ -1,0 +1,95 @@
+/** A disk that does not let go of a node's data: the node gets a successor on the same host, and the rest is cleaned once that is possible. */
+import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, readdirSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { MembersChange } from '../../../electron/contract/members.ts';
+import {
+  buildResources,
+  confirmNameOf,
+  ended,
+  succeeded,
+  withSmallRuntime,
+} from '../../fixtures/engine/engine-under-test.ts';
+import { type Console, Consoles } from '../../fixtures/engine/two-consoles.ts';
+
+const ports = { peerPort: 17_980, clientPort: 17_979 };
+const isRoot = process.platform === 'linux' && process.getuid?.() === 0;
+
+describe.skipIf(!isRoot)('a node on a dead disk (needs root: mount)', { timeout: 120_000 }, () => {
+  const consoles = new Consoles();
+  let console: Console;
+  let clusterId = '';
+  let disk = '';
+  const mount = (...words: string[]) => spawnSync('mount', [...words, disk]).status;
+
+  beforeAll(async () => {
+    const resources = withSmallRuntime(await buildResources(consoles.dist), consoles.dist);
+    await consoles.up(resources, 3);
+    disk = join(consoles.dist, 'disk');
+    mkdirSync(disk);
+    expect(mount('-t', 'tmpfs', '-o', 'size=256m', 'tmpfs')).toBe(0);
+    console = await consoles.start(resources, ['d-1', 'd-2', 'd-3']);
+    const hostIds = console.hosts.map(({ hostId }) => hostId);
+    const dataFolders = { [hostIds[2] ?? '']: disk };
+    const created = await console.client.clusters.create({ name: 'orders', hostIds, dataFolders, ...ports });
+    await succeeded(console.client, created.operationId);
+    clusterId = created.clusterId;
+  }, 120_000);
+  afterAll(async () => {
+    spawnSync('umount', ['-l', disk]);
+    await consoles.down();
+  });
+
+  it('is replaced there, and its data go when the disk lets go of them', async () => {
+    const { client, hosts } = console;
+    const hostId = hosts[2]?.hostId ?? '';
+    const clusterNow = async () => (await client.fleet.get()).clusters[0];
+    const nodeId = (await clusterNow())?.nodes.find((node) => node.hostId === hostId)?.nodeId ?? '';
+    const begin = async (change: MembersChange) => {
+      const confirmName = await confirmNameOf(client, change);
+      const request = { change, confirmName, acceptOutage: false, why: null };
+      return (await client.clusters.changeMembers(request)).operationId;
+    };
+    const done = async (change: MembersChange) => succeeded(client, await begin(change));
+    const replace = { kind: 'replace', clusterId, nodeId, hostId, peerPort: null, clientPort: null } as const;
+    const refused = async (dataFolder: string | null) => {
+      const { failure } = await ended(client, await begin({ ...replace, dataFolder }));
+      expect(await clusterNow()).toMatchObject({ leaving: [], unfinished: [], quorum: { voters: 3 } });
+      return failure;
+    };
+    const kept = await client.clusters.previewMembers({ ...replace, dataFolder: null, keepsDisk: true });
+    expect(kept.warnings).toContain(`The data of the new node go to ${disk}, where those of node-3 were.`);
+    expect((await refused(`${disk}-mistyped`))?.message).toMatch(/no folder .* Nothing was changed/);
+    await ended(client, (await client.actions.run({ kind: 'nodeStop', clusterId, nodeId })).operationId);
+    expect(mount('-o', 'remount,ro')).toBe(0);
+    const stranger = createServer().listen(ports.peerPort, hosts[2]?.address);
+    await once(stranger, 'listening');
+    const inUse = await refused(null).finally(() => stranger.close());
+    expect(inUse).toMatchObject({
+      kind: 'portInUse',
+      nextStep: expect.stringContaining('give the new node other ports'),
+    });
+    // The folder takes writes and passes the check, but the node's folder in it cannot be made.
+    const blocked = join(consoles.dist, 'blocked');
+    const inner = join(blocked, 'synod');
+    mkdirSync(inner, { recursive: true });
+    expect(spawnSync('mount', ['-t', 'tmpfs', '-o', 'ro', 'tmpfs', inner]).status).toBe(0);
+    const failing = begin({ ...replace, dataFolder: blocked }).then((operationId) => ended(client, operationId));
+    const { failure } = await failing.finally(() => spawnSync('umount', ['-l', inner]));
+    expect(failure?.message).toMatch(/node-3 is out of orders.* one voter less/);
+    expect(failure?.message).not.toMatch(/nothing was changed/i);
+    const replaced = await done({ ...replace, dataFolder: null });
+    expect(replaced.outcome).toMatch(/votes in place of node-3.* 3 of them work.* d-3 is not cleaned.*Read-only/s);
+    expect((await clusterNow())?.leaving).toMatchObject([{ nodeId }]);
+    expect(mount('-o', 'remount,rw')).toBe(0);
+    await done({ kind: 'remove', clusterId, nodeId });
+    expect(readdirSync(disk)).toEqual([]);
+    expect(await clusterNow()).toMatchObject({ leaving: [], unfinished: [], quorum: { voters: 3, working: 3 } });
+    const destroy = { kind: 'clusterDestroy', clusterId, confirmName: 'orders' } as const;
+    await succeeded(client, (await client.actions.run(destroy)).operationId);
+    expect(consoles.namesAt('.').flat()).toEqual([]);
+  });
+});

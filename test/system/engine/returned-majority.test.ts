@@ -1,0 +1,170 @@
+/**
+ * Two hosts of three are lost, and come back late in a recovery and after it. The judge is a client of each node.
+ * The earlier stages are in test/system/simulation/core/stories/recovery.ts.
+ */
+import { spawn } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { EngineResources } from '../../../electron/engine/engine.ts';
+import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
+import { labRootFor } from '../../../electron/engine/hosts/lab/lab-place.ts';
+import { LAB_HOST_VARIABLE, LAB_ROOT_VARIABLE } from '../../../electron/engine/hosts/lab/lab-state.ts';
+import { freePorts } from '../../fixtures/free-ports.ts';
+import { slowTimeouts } from '../../fixtures/light.ts';
+import { until } from '../../fixtures/until.ts';
+import {
+  buildResources,
+  cleanUp,
+  type EngineUnderTest,
+  ended,
+  makeStateDir,
+  snapshotWhere,
+  startEngine,
+  succeeded,
+  withSmallRuntime,
+} from '../../fixtures/engine/engine-under-test.ts';
+import { killAtStep } from '../../fixtures/engine/kill-engine.ts';
+import { LabAddresses } from '../../fixtures/engine/lab-addresses.ts';
+import { beginRecovery } from '../../fixtures/engine/recovery.ts';
+
+const LOST = ['host-2', 'host-3'];
+
+describe.skipIf(process.platform !== 'linux')('a majority that returns', { timeout: 240_000 }, () => {
+  const stateDir = makeStateDir();
+  const addresses = new LabAddresses(stateDir);
+  const name = 'orders';
+  const logins = new Map<string, { address: string; port: number }>();
+  const nodeDirs = new Map<string, string>();
+  let resources: EngineResources;
+  let under: EngineUnderTest;
+  let clusterId = '';
+  let first: EtcdClient;
+  let second: EtcdClient;
+
+  beforeAll(async () => {
+    const dist = join(stateDir, 'dist');
+    resources = withSmallRuntime(await buildResources(dist), dist);
+    under = await startEngine(stateDir, resources, slowTimeouts);
+    const { client } = under;
+    await succeeded(client, (await client.lab.up({ hosts: 3 })).operationId);
+    const { hosts } = await client.fleet.get();
+    // This process serves SSH for the hosts, so that they can be lost one by one.
+    for (const { hostId, name: host, address } of hosts) {
+      logins.set(host, await addresses.answersAt(host, address));
+      await client.hosts.change({ hostId, ...logins.get(host) });
+    }
+    const [peerPort = null, clientPort = null] = await freePorts(2);
+    const request = { name, hostIds: hosts.map(({ hostId }) => hostId), peerPort, clientPort };
+    clusterId = (await succeeded(client, (await client.clusters.create(request)).operationId)).clusterId ?? '';
+    const { endpoints, tls: files } = await client.clusters.access({ clusterId });
+    const read = (file = '') => readFileSync(file, 'utf8');
+    const tls = { ca: read(files?.ca), cert: read(files?.cert), key: read(files?.key) };
+    [first, second] = endpoints.map((endpoint) => new EtcdClient({ endpoint, tls })) as [EtcdClient, EtcdClient];
+    for (const { name: host, home } of (await client.lab.status()).hosts)
+      nodeDirs.set(host, join(home, '.synod/nodes', readdirSync(join(home, '.synod/nodes'))[0] ?? ''));
+  });
+  afterAll(async () => {
+    for (const client of [first, second]) client?.close();
+    await under.engine.close().catch(() => undefined);
+    addresses.close();
+    await cleanUp(stateDir);
+  });
+
+  const clusterWhere = async (holds: (cluster: ClusterView) => boolean) =>
+    (await snapshotWhere(under.client, ({ clusters }) => clusters.some(holds))).clusters[0] as ClusterView;
+  const answerAgain = async (hosts: readonly string[]) => {
+    for (const host of hosts) await addresses.answersAt(host, logins.get(host)?.address ?? '', logins.get(host));
+  };
+  /** As a boot does, without any console. */
+  const startNodes = (hosts = LOST) => {
+    for (const host of hosts) {
+      const env = { [LAB_ROOT_VARIABLE]: labRootFor(stateDir), [LAB_HOST_VARIABLE]: host };
+      const words = [resources.nodeBundlePath, 'supervise', '--node-dir', nodeDirs.get(host) ?? ''];
+      spawn(process.execPath, words, { stdio: 'ignore', env, detached: true }).unref();
+    }
+  };
+  const loseMajority = async () => {
+    await under.engine.close();
+    for (const host of LOST) await addresses.cutPower(host);
+  };
+  const put = (client: EtcdClient, key: string) => until(`a put of ${key}`, () => client.put(key, 'acknowledged'));
+  const expectAt = (client: EtcdClient, key: string) => until(`${key} to be there`, () => client.get(key));
+  const abandon = async () =>
+    ended(under.client, (await under.client.actions.run({ kind: 'abandon', clusterId })).operationId);
+
+  it('goes on serving beside an interrupted recovery, which can only be abandoned then', async () => {
+    await loseMajority();
+    await killAtStep({ stateDir, resources, work: ['recover', name] }, 'Start node');
+    under = await startEngine(stateDir, resources);
+    const { hostId = '' } = (await under.client.fleet.get()).hosts[1] ?? {};
+    await expect(under.client.hosts.remove({ hostId, isGone: true, confirmName: 'host-2' })).rejects.toMatchObject({
+      data: { kind: 'unfinishedChange' },
+    });
+    await under.engine.close();
+    await answerAgain(LOST);
+    startNodes();
+    await put(second, 'beside the recovery');
+    // Its supervisor may run already. It starts only once.
+    startNodes(['host-1']);
+    await until('node-1 to answer', () => first.status());
+    await until('node-1 to hear the others', () =>
+      first.get('x').then(
+        () => false,
+        () => true,
+      ),
+    );
+    await expect(first.put('never', 'acknowledged')).rejects.toMatchObject({ kind: 'unavailable' });
+    under = await startEngine(stateDir, resources);
+    await snapshotWhere(under.client, ({ hosts }) => hosts.every(({ sampledAtUnixMs }) => sampledAtUnixMs !== null));
+    const { refusals, remedies } = await under.client.recoveries.preview({ clusterId });
+    expect([refusals, remedies]).toMatchObject([
+      [expect.stringContaining('node-2 and node-3 are back')],
+      [{ kind: 'abandonChange' }],
+    ]);
+    await second.put('after the look', 'acknowledged');
+    expect((await abandon()).state).toBe('succeeded');
+    await expectAt(first, 'beside the recovery');
+    await clusterWhere(({ health, unfinished }) => health.level === 'ok' && unfinished.length === 0);
+  });
+
+  it('is a warning while it is out of reach after a recovery, and its later writes can be saved', async () => {
+    await loseMajority();
+    under = await startEngine(stateDir, resources);
+    await succeeded(under.client, (await beginRecovery(under.client, { clusterId, name })).operationId);
+    const { health } = await clusterWhere(({ quorum }) => quorum.working === 1);
+    expect(health).toMatchObject({
+      level: 'warn',
+      detail: expect.stringContaining('node-2 and node-3 may still serve'),
+    });
+
+    const early = { clusterId, path: join(stateDir, 'early.backup'), generation: 1, force: false, why: null };
+    const { outcome } = await succeeded(under.client, (await under.client.backups.take(early)).operationId);
+    expect(outcome).toContain('host-2 and host-3 did not answer, and may have later writes');
+
+    // Without the survivor, nothing tells the former members.
+    await under.engine.close();
+    await addresses.cutPower('host-1');
+    startNodes();
+    await put(second, 'after the recovery');
+    await answerAgain([...logins.keys()]);
+    under = await startEngine(stateDir, resources);
+    await clusterWhere(({ unfinished }) => unfinished.filter((text) => text.includes('stopped for good')).length === 2);
+    const { generations } = await under.client.restores.setAside({ clusterId });
+    expect(generations.map(({ copies }) => copies.map(({ node, isFormer }) => [node, isFormer]))).toEqual([
+      [
+        ['node-1', undefined],
+        ['node-2', true],
+        ['node-3', true],
+      ],
+    ]);
+    const path = join(stateDir, 'former.backup');
+    const order = { clusterId, path, generation: 1, force: false, why: null };
+    await succeeded(under.client, (await under.client.backups.take(order)).operationId);
+    const source = { kind: 'backup', path } as const;
+    const restore = await under.client.restores.run({ clusterId, source, confirmName: name, why: null });
+    await succeeded(under.client, restore.operationId);
+    await expectAt(first, 'after the recovery');
+  });
+});

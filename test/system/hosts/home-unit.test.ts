@@ -1,0 +1,90 @@
+/** A cluster below a login's home, on a host that ends a login's processes: the login is made to linger, and the node comes back with the host. */
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import {
+  type EngineUnderTest,
+  makeStateDir,
+  snapshotWhere,
+  startEngine,
+  succeeded,
+} from '../../fixtures/engine/engine-under-test.ts';
+import { type Lab, startLab } from '../../lab/lab.ts';
+import { labObstacle } from '../../lab/obstacle.ts';
+import { addLabHost, buildLightResources } from '../../fixtures/hosts/lab-fleet.ts';
+
+const obstacle = labObstacle();
+
+describe.skipIf(obstacle !== null)(`units of a login (skipped: ${obstacle})`, { timeout: 240_000 }, () => {
+  const stateDir = makeStateDir();
+  let lab: Lab;
+  let under: EngineUnderTest;
+
+  beforeAll(async () => {
+    lab = await startLab({ hosts: [{ prepare: 'echo KillUserProcesses=yes >> /etc/systemd/logind.conf' }] });
+    under = await startEngine(stateDir, await buildLightResources(join(stateDir, 'dist')));
+  }, 15 * 60_000);
+  afterAll(async () => {
+    await under.engine.close();
+    await lab.down();
+    rmSync(stateDir, { recursive: true, force: true });
+  });
+
+  const solo = { name: 'solo', peerPort: null, clientPort: null };
+
+  it('cannot be had without rights, so the plan is refused', async () => {
+    const hostId = await addLabHost(under.client, lab.host(1), { name: 'plain', user: 'plain' });
+    const { refusals } = await under.client.clusters.plan({ ...solo, hostIds: [hostId] });
+    expect(refusals).toEqual([expect.stringMatching(/KillUserProcesses.*enable-linger plain/)]);
+    await under.client.hosts.remove({ hostId });
+  });
+
+  it('are not needed in the system place, whose data must be where its node has room and access', async () => {
+    const host = lab.host(1);
+    const hostId = await addLabHost(under.client, host, { name: 'root', user: 'root' });
+    const refusals = async (dataFolders: Record<string, string>) =>
+      (await under.client.clusters.plan({ ...solo, hostIds: [hostId], place: 'system', dataFolders })).refusals;
+    expect(await refusals({ [hostId]: '/home/ops' })).toEqual([expect.stringContaining('its unit hides /home')]);
+    await host.root('mkdir /var/lib/synod; mount -t tmpfs -o size=8m tmpfs /var/lib/synod');
+    const small = await refusals({});
+    await host.root('umount /var/lib/synod; rmdir /var/lib/synod');
+    expect(small).toEqual([expect.stringContaining('/var/lib/synod has 8 MiB free')]);
+    await under.client.hosts.remove({ hostId });
+  });
+
+  it('start a node with its host, and go with it', async () => {
+    const host = lab.host(1);
+    const { client } = under;
+    const hostId = await addLabHost(client, host, { name: 'alpha', user: 'ops' });
+    const capture = () =>
+      host.root(`find /home/ops -printf '%p %y %m %u:%g\\n' | sort; find /var/lib/systemd -path '*/linger/*'`);
+    const before = await capture();
+    const request = { ...solo, hostIds: [hostId] };
+    const plan = await client.clusters.plan(request);
+    const unit = /^\/home\/ops\/\.config\/systemd\/user\/synod-n-\w{8}\.service$/;
+    expect(plan.hosts[0]?.steps.map((step) => step.target)).toContainEqual(expect.stringMatching(unit));
+    const { operationId, clusterId } = await client.clusters.create(request);
+    await succeeded(client, operationId);
+    expect(await client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
+    const asOps = 'runuser -u ops -- env XDG_RUNTIME_DIR=/run/user/$(id -u ops) systemctl --user';
+    expect(await host.root(`${asOps} is-active 'synod-*'`)).toBe('active\n');
+
+    expect((await client.fleet.get()).clusters[0]?.cautions).toBeUndefined();
+
+    await host.root('loginctl disable-linger ops');
+    await snapshotWhere(client, ({ clusters }) => clusters[0]?.cautions?.[0]?.kind === 'endsAtLogout');
+    expect(await client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
+    await host.root('loginctl enable-linger ops; sync /var/lib/systemd/linger/ops /var/lib/systemd/linger');
+    await snapshotWhere(client, ({ clusters }) => clusters[0]?.cautions === undefined);
+
+    await host.kill();
+    await snapshotWhere(client, ({ clusters }) => clusters[0]?.nodes[0]?.condition === 'unknown');
+    await host.boot();
+    await snapshotWhere(client, ({ clusters }) => clusters[0]?.health.level === 'ok');
+
+    const destroy = { kind: 'clusterDestroy', clusterId, confirmName: 'solo' } as const;
+    const { outcome } = await succeeded(client, (await client.actions.run(destroy)).operationId);
+    expect(outcome).toContain('alpha equals what it was');
+    expect(await capture()).toBe(before);
+  });
+});

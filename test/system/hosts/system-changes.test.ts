@@ -1,0 +1,219 @@
+/**
+ * On real hosts with systemd, where files are root's and nodes run as another user: a new authority, a move to another disk,
+ * a restored cluster beside the first, faults in the kernel that outlive their console, and a host that loses its power.
+ */
+import { readFileSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { Random } from '../../../cluster-node/basics/random.ts';
+import type { MembersChange } from '../../../electron/contract/members.ts';
+import type { NodeView } from '../../../electron/contract/model.ts';
+import type { EngineResources } from '../../../electron/engine/engine.ts';
+import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
+import { crashSeed } from '../../fixtures/crash/patience.ts';
+import {
+  confirmNameOf,
+  type EngineUnderTest,
+  makeStateDir,
+  snapshotWhere,
+  startEngine,
+  succeeded,
+} from '../../fixtures/engine/engine-under-test.ts';
+import { slowTimeouts } from '../../fixtures/light.ts';
+import type { LabHost } from '../../lab/host.ts';
+import { type Lab, startLab } from '../../lab/lab.ts';
+import { labObstacle } from '../../lab/obstacle.ts';
+import { addLabHost, buildLightResources } from '../../fixtures/hosts/lab-fleet.ts';
+import { handshakes, packetRound, tracesOn } from './packet-round.ts';
+
+const obstacle = labObstacle();
+
+describe.skipIf(obstacle !== null)(`clusters on hosts (skipped: ${obstacle})`, { timeout: 400_000 }, () => {
+  const stateDir = makeStateDir();
+  const path = join(stateDir, 'orders.backup');
+  let lab: Lab;
+  /** The hosts of the cluster at its creation. */
+  let first: LabHost[];
+  let resources: EngineResources;
+  let under: EngineUnderTest;
+  let hostIds: string[];
+  let clusterId = '';
+
+  beforeAll(async () => {
+    lab = await startLab({ hosts: 4 });
+    resources = await buildLightResources(join(stateDir, 'dist'));
+    under = await startEngine(stateDir, resources, slowTimeouts);
+    hostIds = await Promise.all(
+      lab.hosts.map((host) => addLabHost(under.client, host, { name: `db${host.number}`, user: 'root' })),
+    );
+    first = lab.hosts.slice(0, 3);
+    const started = await under.client.clusters.create({ ...place('orders'), peerPort: 2380, clientPort: 2379 });
+    clusterId = started.clusterId;
+    await succeeded(under.client, started.operationId);
+  }, 15 * 60_000);
+  afterAll(async () => {
+    await under.engine.close();
+    await lab.down();
+    rmSync(stateDir, { recursive: true, force: true });
+  });
+
+  const place = (name: string) => ({
+    name,
+    hostIds: hostIds.slice(0, 3),
+    place: 'system' as const,
+    dataFolders: Object.fromEntries(hostIds.map((hostId) => [hostId, '/srv/data'])),
+  });
+  const clientOf = async (id: string, at = 0) => {
+    const { endpoints, tls } = await under.client.clusters.access({ clusterId: id });
+    const read = (file: string | undefined) => readFileSync(file ?? '', 'utf8');
+    return new EtcdClient({
+      endpoint: endpoints[at] ?? '',
+      tls: { ca: read(tls?.ca), cert: read(tls?.cert), key: read(tls?.key) },
+    });
+  };
+  const valueOf = async (id: string, at: number) => {
+    const client = await clientOf(id, at);
+    const pair = await client.get('k');
+    client.close();
+    return pair && [Buffer.from(pair.value).toString(), pair.modRevision];
+  };
+
+  const hostId = (number: number) => hostIds[number - 1] ?? '';
+  const clusterOf = async (id: string) => {
+    const found = (await under.client.fleet.get()).clusters.find((one) => one.clusterId === id);
+    if (found === undefined) throw new Error(`there is no cluster ${id}`);
+    return found;
+  };
+  const nodeOn = async (id: string, number: number) => {
+    const { nodes, leaving } = await clusterOf(id);
+    return [...nodes, ...leaving].find((node) => node.hostId === hostId(number))?.nodeId ?? '';
+  };
+  const done = async (change: MembersChange) => {
+    const confirmName = await confirmNameOf(under.client, change);
+    const request = { change, confirmName, acceptOutage: false, why: null };
+    return succeeded(under.client, (await under.client.clusters.changeMembers(request)).operationId);
+  };
+  const nothingToDo = async (id: string) =>
+    expect(await under.client.clusters.plan({ clusterId: id })).toMatchObject({ changes: 0, refusals: [] });
+  const valuesOf = (id: string) => Promise.all([0, 1, 2].map(async (at) => (await valueOf(id, at))?.[0]));
+
+  it('get a new authority, and their keys stay readable for the node alone', async () => {
+    const client = await clientOf(clusterId);
+    await client.put('k', 'kept');
+    const order = { clusterId, authority: true, hold: false, why: null };
+    await succeeded(under.client, (await under.client.clusters.rotateCertificates(order)).operationId);
+    await expect(client.get('k')).rejects.toThrow('cannot connect');
+    client.close();
+    for (const at of [0, 1, 2]) expect(await valueOf(clusterId, at)).toEqual(['kept', expect.anything()]);
+    for (const host of first)
+      expect(await host.root('stat -c "%U:%G %a" /etc/synod/nodes/*/tls/peer.key')).toBe('root:synod 640\n');
+    expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, warnings: [] });
+  });
+
+  it('move data from their disk to that of the system and back, as the same user', async () => {
+    const nodeId = await nodeOn(clusterId, 1);
+    const host = lab.host(1);
+    const before = await host.root('stat -c "%U:%G %a" /srv/data/synod/*/data');
+    await done({ kind: 'move', clusterId, nodeId, dataFolder: null });
+    expect(await host.root('ls -A /srv/data | grep -v lost+found || true')).toBe('');
+    expect(await host.root(`stat -c "%U:%G %a" /var/lib/synod/*/data`)).toBe(before);
+    await nothingToDo(clusterId);
+    await done({ kind: 'move', clusterId, nodeId, dataFolder: '/srv/data' });
+    await nothingToDo(clusterId);
+    expect(await valuesOf(clusterId)).toEqual(['kept', 'kept', 'kept']);
+  });
+
+  it('are backed up through SSH without the key, and restored into a cluster beside, which grows without its seed', async () => {
+    const kept = await valueOf(clusterId, 0);
+    const key = join(stateDir, 'clusters', clusterId, 'ca.key');
+    renameSync(key, `${key}.away`);
+    await succeeded(
+      under.client,
+      (await under.client.backups.take({ clusterId, path, force: false, why: null })).operationId,
+    );
+    renameSync(`${key}.away`, key);
+    // The data disks of the lab's hosts have no room for two.
+    const elsewhere = { hostIds: [hostId(1)], peerPort: 12_380, clientPort: 12_379, dataFolders: {} };
+    const started = await under.client.backups.restore({ ...place('copy'), ...elsewhere, path });
+    await succeeded(under.client, started.operationId);
+    const id = started.clusterId;
+    await done({ kind: 'add', clusterId: id, hostId: hostId(2), dataFolder: null, peerPort: null, clientPort: null });
+    for (const at of [0, 1]) expect(await valueOf(id, at)).toEqual(kept);
+    const config = await lab.host(2).root(`cat /etc/synod/nodes/${await nodeOn(id, 2)}/config.json`);
+    expect(JSON.parse(config)).toMatchObject({ joining: { peerPort: 12_380 } });
+    expect(config).not.toContain('seed');
+    await nothingToDo(id);
+    for (const host of first) expect(await host.root('find /var/lib/synod /srv/data -name "seed*"')).toBe('');
+  });
+
+  it('are hidden from the node of the other cluster', async () => {
+    const seen = await lab
+      .host(1)
+      .root("for pid in $(systemctl show -P MainPID 'synod-*'); do ls /proc/$pid/root/etc/synod/nodes | wc -l; done");
+    expect(seen).toBe('1\n1\n');
+  });
+
+  it('send backups to the folder as the host has mounted it now, without an apply', async () => {
+    const { client } = under;
+    // The data disks have no room for backups.
+    const copy = {
+      clusterId: (await client.fleet.get()).clusters.find(({ name }) => name === 'copy')?.clusterId ?? '',
+    };
+    const onAll = (script: string) => Promise.all(first.map((host) => host.root(script)));
+    const tested = async () => (await succeeded(client, (await client.backups.test(copy)).operationId)).outcome;
+    await onAll('install -d -o synod /mnt/share');
+    const store = { kind: 'folder', path: '/mnt/share' } as const;
+    await succeeded(client, (await client.backups.configure({ ...copy, store, why: null })).operationId);
+    expect(await tested()).toContain('own disk');
+    await onAll('mount -t tmpfs share /mnt/share');
+    expect(await tested()).not.toContain('own disk');
+    expect((await onAll('ls /mnt/share')).join()).toContain('.backup.json');
+  });
+
+  it('have rules in the kernel that refuse the clients of one host at one cluster', async () => {
+    const { actions, fleet } = under.client;
+    const copy = (await fleet.get()).clusters.find(({ name }) => name === 'copy');
+    const aim = { clusterId: copy?.clusterId ?? '', nodeIds: [copy?.nodes[0]?.nodeId ?? ''], clients: ['db2'] };
+    await succeeded(under.client, (await actions.run({ kind: 'resetClients', ...aim, ttlMs: 600_000 })).operationId);
+    const ports = [12_379, 12_380, 2379].map((port) => ({ host: lab.host(1).address, port }));
+    const seen = await Promise.all([2, 3].map((from) => handshakes(lab.host(from), ports, 20_000)));
+    expect(seen.flat()).toEqual(['ECONNREFUSED', 'ok', 'ok', 'ok', 'ok', 'ok']);
+    const destroy = { kind: 'clusterDestroy', clusterId: aim.clusterId, confirmName: 'copy' } as const;
+    await succeeded(under.client, (await actions.run(destroy)).operationId);
+    expect(await tracesOn(lab.host(1))).toBe('');
+  });
+
+  it(`have rules that expire although console, agents and nodes are killed (seed ${crashSeed})`, async () => {
+    await under.engine.close();
+    onTestFinished(async () => void (under = await startEngine(stateDir, resources)), 60_000);
+    const ports = first.flatMap(({ address: host }) => [2379, 2380].map((port) => ({ host, port })));
+    const site = { hosts: first, stateDir, resources, cluster: 'orders', ports };
+    await packetRound(site, 'drop packets: follower', new Random(crashSeed));
+  });
+
+  it('replace a host without power; when it is back it does no harm, and is cleaned', async () => {
+    const host = lab.host(2);
+    const nodeId = await nodeOn(clusterId, 2);
+    await host.cut();
+    const isUnheard = (node: NodeView) => node.nodeId === nodeId && node.condition === 'unknown';
+    // Only then it is sure that the two others have a leader: theirs may have been the one without power.
+    await snapshotWhere(
+      under.client,
+      ({ clusters: [cluster] }) => cluster?.quorum.working === 2 && cluster.nodes.some(isUnheard),
+    );
+    const change = { clusterId, nodeId, hostId: hostId(4), dataFolder: '/srv/data', peerPort: null, clientPort: null };
+    const operation = await done({ kind: 'replace', ...change });
+    expect(operation.outcome).toMatch(/node-4 on db4 votes in place of node-2.*db2 is not cleaned/);
+    expect((await clusterOf(clusterId)).unfinished.join(' ')).toContain('node-2 on db2 was removed');
+    await nothingToDo(clusterId);
+    await host.boot();
+    // It runs, and is not ready: nobody lets it take part.
+    expect(await host.root('systemctl list-units --no-legend "synod-*"')).toMatch(/loaded activating|loaded active/);
+    await snapshotWhere(under.client, ({ hosts }) => hosts[1]?.reachability.state === 'reachable');
+    expect((await clusterOf(clusterId)).quorum).toMatchObject({ voters: 3, working: 3 });
+    expect(await valuesOf(clusterId)).toEqual(['kept', 'kept', 'kept']);
+    const cleaned = await done({ kind: 'remove', clusterId, nodeId });
+    expect(cleaned.outcome).toMatch(/gone from db2\. db2 equals what it was at/);
+    expect((await clusterOf(clusterId)).leaving).toEqual([]);
+  });
+});

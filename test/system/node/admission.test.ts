@@ -1,0 +1,86 @@
+/** Whom the client port admits, and under which name. */
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import tls from 'node:tls';
+import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { admission } from '../../../cluster-node/api/admission.ts';
+import { commonNameOf } from '../../../cluster-node/api/caller.ts';
+import { CONSOLE_USER } from '../../../cluster-node/contract/console-user.ts';
+import { CurrentTls, createTlsServer } from '../../../cluster-node/net/current-tls.ts';
+import { AS_CLIENT, Company } from '../../fixtures/company-ca.ts';
+
+const dir = mkdtempSync(join(tmpdir(), 'synod-admission-'));
+afterAll(() => rmSync(dir, { recursive: true }));
+const company = new Company(dir)
+  .make('own')
+  .make('root', { serial: '1' })
+  .make('policy', { by: 'root', serial: '2' })
+  .make('staff', { by: 'policy', serial: '3' })
+  .make('sibling', { by: 'root', serial: '4' })
+  .make('ann', { by: 'staff', subject: '/CN=Users/CN=ann', extensions: AS_CLIENT })
+  .make('eve', { by: 'staff', subject: `/CN=eve/CN=${CONSOLE_USER}`, extensions: AS_CLIENT });
+const pem = (name: string) => company.text(`${name}.pem`);
+
+async function portFor(clientCa: string) {
+  const textsWith = (...serials: string[]) => ({
+    ca: pem('own'),
+    cert: pem('own'),
+    key: company.text('own.key'),
+    trust: { roots: [], clientCas: [pem(clientCa)], revoked: serials.map((serial) => ({ serial, issuer: null })) },
+  });
+  const texts = new CurrentTls(textsWith());
+  const refusals: string[] = [];
+  const admits = admission(texts, (_, why) => void refusals.push(why));
+  const server = createTlsServer(texts, { requestCert: true }, (socket) => {
+    if (admits(socket.on('error', () => undefined))) socket.write(commonNameOf(socket));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  const { port } = server.address() as AddressInfo;
+  let session: Buffer | undefined;
+  /** Resumes the last session if it can, and stays connected. Returns the client's name, or null if it is refused. */
+  const connect = (...chain: string[]) => {
+    const files = { cert: chain.map(pem).join(''), key: company.text(`${chain[0]}.key`) };
+    const socket = tls.connect({ host: '127.0.0.1', port, ...files, session, rejectUnauthorized: false });
+    socket.on('session', (next) => (session = next)).on('error', () => undefined);
+    onTestFinished(() => void socket.destroy());
+    return new Promise((resolve) =>
+      socket
+        .setEncoding('utf8')
+        .on('data', resolve)
+        .on('close', () => resolve(null)),
+    );
+  };
+  return { connect, refusals, revoke: (serial: string) => texts.replace(textsWith(serial)) };
+}
+
+it("takes the last common name, which must not be the console's", async () => {
+  const { connect } = await portFor('staff');
+  expect([await connect('eve'), await connect('ann')]).toEqual([null, 'ann']);
+});
+
+it.each([
+  ['/CN=Müller, Ann \\\\41', 'Müller, Ann \\41'],
+  ['/O=a+CN=ann', 'ann'],
+  ['/CN=ann/O=a \\+ CN=root\nCN=root', 'ann'],
+])('reads the common name of %j', async (subject, name) => {
+  company.make('odd', { by: 'staff', subject, extensions: AS_CLIENT });
+  expect(await (await portFor('staff')).connect('odd')).toBe(name);
+});
+
+it.each([
+  ['staff', '3', ['ann']],
+  ['root', '3', ['ann', 'staff', 'policy']],
+  ['root', '2', ['ann', 'sibling', 'policy', 'staff']],
+  ['root', '1', ['ann', 'staff', 'policy']],
+])('under %s, shuts out the clients below the authority number %s', async (clientCa, serial, chain) => {
+  const { connect, refusals, revoke } = await portFor(clientCa);
+  revoke('4');
+  expect([await connect(...chain), await connect(...chain)]).toEqual(['ann', 'ann']);
+  revoke(serial);
+  expect(refusals).toEqual(['revoked', 'revoked']);
+  expect([await connect(...chain), await connect(...chain)]).toEqual([null, null]);
+});

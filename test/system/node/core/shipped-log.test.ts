@@ -1,0 +1,88 @@
+/** Real nodes send their log to a folder, as in the place `system`: through the sender's socket, which this test serves. */
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { FolderStore } from '../../../../cluster-node/backups/folder-store.ts';
+import { notesIn } from '../../../../cluster-node/backups/store.ts';
+import { SENDER_VARIABLE } from '../../../../cluster-node/contract/backup-jobs.ts';
+import { dutiesText } from '../../../../cluster-node/contract/duties.ts';
+import { piecesAfter } from '../../../../cluster-node/contract/periods.ts';
+import { piecesIn } from '../../../../cluster-node/contract/pieces.ts';
+import { BACKUP_MAGIC } from '../../../../cluster-node/formats/backup-format.ts';
+import { PieceReader } from '../../../../cluster-node/formats/piece-format.ts';
+import { machineOfSeed } from '../../../../cluster-node/runtime/birth/seed-content.ts';
+import { nodeBundle } from '../../../fixtures/built.ts';
+import { createTestCluster } from '../../../fixtures/test-cluster.ts';
+import { until } from '../../../fixtures/until.ts';
+
+const CLUSTER = 'c-test0001';
+const SNAPSHOT_SLOTS = 1024;
+
+test.skipIf(!existsSync('/usr/bin/age'))(
+  'the encrypted log continues a first backup through an outage, snapshots and a kill of all nodes',
+  { timeout: 180_000 },
+  async () => {
+    const cluster = await createTestCluster(3, {
+      backupEveryMs: 7 * 86_400_000,
+      recordChanges: true,
+      electionTimeoutMs: 1000,
+      snapshotRule: { slotInterval: SNAPSHOT_SLOTS, minBytes: 0, maxSlots: SNAPSHOT_SLOTS },
+    });
+    onTestFinished(() => cluster.close());
+    const at = (...names: string[]) => join(cluster.root, ...names);
+    execFileSync('age-keygen', ['-o', at('key')], { stdio: 'ignore' });
+    const recipients = [String(execFileSync('age-keygen', ['-y', at('key')])).trim()];
+    const duties = { revision: 1, backups: { recipients, store: { kind: 'folder' as const, path: at('store') } } };
+    mkdirSync(at('store'));
+    const sender = createServer({ pauseOnConnect: true }, (socket) => {
+      spawn(process.execPath, [nodeBundle, 'send'], { stdio: [socket, 'ignore', 'inherit'] });
+      socket.destroy();
+    }).listen(at('send.sock'));
+    onTestFinished(() => void sender.close());
+    await once(sender, 'listening');
+    for (const node of cluster.nodes) {
+      writeFileSync(join(node.dir, 'duties.json'), dutiesText({ duties, secrets: {} }));
+      node.startsWith = ['env', `${SENDER_VARIABLE}=${at('send.sock')}`];
+    }
+    const store = new FolderStore(at('store'));
+    const pieces = async () => piecesIn((await store.namesIn(`${CLUSTER}.log`)).join('\n'));
+
+    const leader = await cluster.begin();
+    await until('the first piece', async () => (await pieces()).length > 0, 60_000);
+    renameSync(at('store'), at('away'));
+    const writer = cluster.write(leader, 'secret', 32);
+    await until('trimming', async () => (await leader.sample()).snapshotSlot >= 3 * SNAPSHOT_SLOTS, 60_000);
+    await writer.stop();
+    await Promise.all(cluster.nodes.map((node) => node.kill()));
+    const restarted = await cluster.begin();
+    await until(
+      'a failure',
+      () => cluster.nodes.some(({ log }) => log.includes(`${at('store')} does not exist`)),
+      30_000,
+    );
+    const [{ appliedUpTo, revision } = await restarted.sample()] = await cluster.level();
+    renameSync(at('away'), at('store'));
+    const reached = async () => (await restarted.sample()).backups?.log?.restorable?.slot ?? 0;
+    await until('the rest of the log', async () => (await reached()) >= appliedUpTo, 60_000);
+
+    const decrypted = (name: string) =>
+      execFileSync('age', ['-d', '-i', at('key'), at('store', name)], { maxBuffer: 2 ** 28 });
+    const [note, ...later] = await notesIn(store, CLUSTER);
+    if (note === undefined) throw new Error('there is no backup');
+    writeFileSync(at('seed'), decrypted(note.name).subarray(BACKUP_MAGIC.length).subarray(0, note.snapshotBytes));
+    const machine = await machineOfSeed(at('seed'), 0);
+    for (const piece of piecesAfter(note, await pieces())) {
+      const reader = new PieceReader(piece);
+      for (const { slot, value } of reader.add(decrypted(piece.name)))
+        if (slot > machine.appliedUpTo) machine.apply(slot, value);
+      expect(reader.end()).toMatchObject({ checksum: machine.checksum, revision: machine.revision });
+    }
+    expect([machine.revision, later]).toEqual([revision, []]);
+    expect(machine.keyCount).toBeGreaterThanOrEqual(writer.acknowledged.size);
+    for (const name of readdirSync(at('store', `${CLUSTER}.log`)))
+      expect(readFileSync(at('store', `${CLUSTER}.log`, name)).includes('secret')).toBe(false);
+  },
+);

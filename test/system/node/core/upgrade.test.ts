@@ -1,0 +1,140 @@
+/** During an upgrade nodes of the released version and of this one are one cluster. */
+import { cpSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, expect, it, vi } from 'vitest';
+import { nodeBundle } from '../../../fixtures/built.ts';
+import { BEFORE_LOG_REPORTS, COMMIT_OF, releasedBundle, hasReleased } from '../../../fixtures/released-bundle.ts';
+import { createTestCluster, type TestCluster, type TestNode } from '../../../fixtures/test-cluster.ts';
+import { until } from '../../../fixtures/until.ts';
+
+vi.setConfig({ testTimeout: 180_000, hookTimeout: 30_000 });
+
+const VALUE = 'x'.repeat(100_000);
+/** More than one page, and less than the released version can report. */
+const BACKLOG = 50;
+
+let cluster: TestCluster | undefined;
+afterEach(() => cluster?.close());
+
+const directions = [
+  { candidate: 'released', acceptor: 'new' },
+  { candidate: 'new', acceptor: 'released' },
+] as const;
+
+it.for(hasReleased() ? [] : ['skipped: the released version is not in this copy of the repository'])(
+  '%s',
+  (_reason, { skip }) => skip(),
+);
+
+it.for(hasReleased() ? directions : [])(
+  'a $candidate candidate leads with a $acceptor acceptor, over a backlog of undecided writes',
+  async ({ candidate, acceptor }) => {
+    cluster = await createTestCluster(3, { electionTimeoutMs: 5000 });
+    const bundles = { new: nodeBundle, released: releasedBundle() };
+    for (const node of cluster.nodes) node.start(node.configPath, bundles.released);
+    await leaveUndecided(cluster);
+    const [first, second, third] = cluster.nodes as [TestNode, TestNode, TestNode];
+    first.editConfig((config) => Object.assign(config, { electionTimeoutMs: 1000 }));
+    // It has patience, but may be the first to stand all the same: then both start again from what they had.
+    second.editConfig((config) => Object.assign(config, { electionTimeoutMs: 60_000, heartbeatMs: 300 }));
+    const pair = [first, second];
+    for (const { dir } of pair) cpSync(join(dir, 'data'), join(dir, 'kept'), { recursive: true });
+    for (let leader: TestNode | null = null; leader !== first; ) {
+      for (const node of pair) {
+        await node.kill();
+        rmSync(join(node.dir, 'data'), { recursive: true });
+        cpSync(join(node.dir, 'kept'), join(node.dir, 'data'), { recursive: true });
+      }
+      first.start(first.configPath, bundles[candidate]);
+      second.start(second.configPath, bundles[acceptor]);
+      leader = await cluster.leader(pair, 60_000);
+    }
+    third.start(third.configPath, bundles[acceptor]);
+    await third.ready();
+    const client = cluster.client(first);
+    await client.put('after', 'all', 30_000);
+    client.close();
+    const samples = await cluster.level(cluster.nodes, 60_000);
+    expect(samples[0]?.decidedUpTo).toBeGreaterThan(BACKLOG);
+    const caller = candidate === 'new' ? first : second;
+    await until('the probes of both peers', async () => {
+      const states = (await caller.sample()).serving?.probes.map(({ state }) => state);
+      return states?.join() === 'ok,ok';
+    });
+  },
+);
+
+it.runIf(hasReleased())(
+  'nodes that compare logs and nodes that do not raise no alarm, and one can go back',
+  async () => {
+    const mixed = await createTestCluster(3, { snapshotRule: { slotInterval: 1024, minBytes: 0, maxSlots: 1024 } });
+    cluster = mixed;
+    const earlier = releasedBundle(BEFORE_LOG_REPORTS);
+    const [first, second] = mixed.nodes as [TestNode, TestNode];
+    const passSnapshot = async (node: TestNode, bundle: string) => {
+      await node.kill();
+      node.start(node.configPath, bundle);
+      const { appliedUpTo } = await node.ready();
+      const writer = mixed.write(node, `after-${appliedUpTo}`, 64);
+      await until('a snapshot', async () => (await node.sample()).snapshotSlot > appliedUpTo, 120_000);
+      await writer.stop();
+      await mixed.level();
+    };
+    for (const node of mixed.nodes) node.start(node.configPath, earlier);
+    await passSnapshot(first, nodeBundle);
+    await passSnapshot(second, nodeBundle);
+    await passSnapshot(first, earlier);
+    for (const node of mixed.nodes) expect(node.log).not.toMatch(/differs|older copy/);
+  },
+);
+
+it.runIf(hasReleased()).for([COMMIT_OF['0.2.0'], COMMIT_OF['0.3.0'], COMMIT_OF['0.4.0']])(
+  'each node leads while those of %s are replaced',
+  async (release) => {
+    cluster = await createTestCluster(3);
+    const mixed = cluster;
+    const released = releasedBundle(release);
+    if (release === COMMIT_OF['0.4.0'])
+      for (const node of mixed.nodes) node.editConfig((config) => Object.assign(config, { recordChanges: true }));
+    for (const node of mixed.nodes) node.start(node.configPath, released);
+    const acknowledged = new Map<string, string>();
+    for (const [at, upgraded] of mixed.nodes.slice(0, 2).entries()) {
+      await mixed.level();
+      await upgraded.kill();
+      upgraded.start();
+      await mixed.level();
+      for (const node of mixed.nodes) {
+        await until(`${node.member.name} to lead`, async () => {
+          const leader = await mixed.leader();
+          if (leader === node) return true;
+          await leader.admin('transferLeadership', { target: node.member.memberSlot, timeoutMs: 2000 });
+          return false;
+        });
+        const key = `${at}/${node.member.name}`;
+        const client = mixed.client(upgraded);
+        await client.put(key, 'kept', 30_000).finally(() => client.close());
+        acknowledged.set(key, 'kept');
+      }
+      expect((await mixed.level()).flatMap(({ activeAlarms }) => activeAlarms)).toEqual([]);
+      for (const node of mixed.nodes) expect(await mixed.missingWrites(node, acknowledged)).toEqual([]);
+    }
+  },
+);
+
+/** Everybody accepts writes whose acceptance the leader never hears of; then all are killed. */
+async function leaveUndecided(of: TestCluster): Promise<void> {
+  const leader = await of.leader(of.nodes, 60_000);
+  const to = leader.member.memberSlot;
+  const links = of.nodes.filter((node) => node !== leader).map(({ member }) => ({ from: member.memberSlot, to }));
+  await leader.admin('injectFault', { faultId: 'f-backlog1', fault: { kind: 'partition', links }, ttlMs: 60_000 });
+  const client = of.client(leader);
+  const puts = Array.from({ length: BACKLOG }, (_, at) => client.put(`big/${at}`, VALUE, 60_000));
+  const outcomes = Promise.allSettled(puts);
+  await until('a backlog on every disk', async () => {
+    const samples = await Promise.all(of.nodes.map((node) => node.sample()));
+    return samples.every(({ acceptedUpTo, queues }) => acceptedUpTo >= BACKLOG && queues.unsyncedRecords === 0);
+  });
+  await Promise.all(of.nodes.map((node) => node.kill()));
+  client.close();
+  await outcomes;
+}

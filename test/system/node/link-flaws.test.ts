@@ -1,0 +1,108 @@
+/** A link says why it fails, if its peer answers at all. */
+import { connect, createServer, type Server, type Socket } from 'node:net';
+import tls from 'node:tls';
+import { afterEach, beforeAll, expect, test } from 'vitest';
+import type { LinkFlaw } from '../../../cluster-node/contract/recording.ts';
+import { encodeFrame, type Frame, type Hello, PEER_PROTOCOL_VERSION } from '../../../cluster-node/peer/codec.ts';
+import { OutboundLink } from '../../../cluster-node/peer/outbound-link.ts';
+import { smallPacketsPass } from '../../../cluster-node/peer/small-packets.ts';
+import { ToldLength } from '../../../cluster-node/peer/told-length.ts';
+import { createAuthority, issue, peerLeaf } from '../../../electron/engine/state/certificates/certificates.ts';
+
+const host = '127.0.0.1';
+const YEAR_MS = 365 * 86_400_000;
+const hello: Hello = {
+  kind: 'hello',
+  protocolVersion: PEER_PROTOCOL_VERSION,
+  clusterId: 'c-test0001',
+  nodeId: 'n-peer0001',
+  memberSlot: 2,
+  address: host,
+  peerPort: 1,
+  purpose: 'messages',
+  incarnation: '0123456789abcdef',
+  syncedUpTo: 0,
+};
+
+let authority: Awaited<ReturnType<typeof createAuthority>>;
+beforeAll(async () => {
+  authority = await createAuthority(hello.clusterId, Date.now());
+});
+
+const opened: { close(): unknown }[] = [];
+afterEach(() => {
+  for (const one of opened.splice(0)) one.close();
+});
+
+async function listening(server: Server): Promise<number> {
+  opened.push(server);
+  server.on('connection', (socket: Socket) => opened.push({ close: () => socket.destroy() }));
+  await new Promise<void>((resolve) => server.listen(0, host, resolve));
+  const address = server.address();
+  return typeof address === 'object' && address !== null ? address.port : 0;
+}
+
+async function keysOf({ nodeId = hello.nodeId, signer = authority, atUnixMs = Date.now() } = {}) {
+  const { certificate, key } = await issue(signer, peerLeaf(nodeId, host), atUnixMs);
+  return { ca: authority.certificate, cert: certificate, key };
+}
+
+const peerWith = async (keys: ReturnType<typeof keysOf>, answer: Frame = hello) =>
+  listening(tls.createServer(await keys, (socket) => socket.on('error', () => undefined).write(encodeFrame(answer))));
+
+async function flawAt(peerPort: number, flawOfData: string | null = null): Promise<LinkFlaw> {
+  const keys = await keysOf({ nodeId: 'n-self0001' });
+  return await new Promise((onFlaw) => {
+    const link = new OutboundLink({
+      length: new ToldLength({ foundUpTo: 0, votedUpTo: 0 }),
+      peer: { memberSlot: 2, nodeId: hello.nodeId, name: 'node-2', address: host, clientPort: 1, peerPort },
+      hello: { ...hello, nodeId: 'n-self0001', memberSlot: 1 },
+      flawOf: () => flawOfData,
+      tls: keys,
+      onUp: () => undefined,
+      onDown: () => undefined,
+      onFailure: () => undefined,
+      onFlaw,
+    });
+    opened.push(link);
+    link.open();
+  });
+}
+
+test('a refusal has its kind', async () => {
+  const signer = await createAuthority('c-other001', Date.now());
+  expect({
+    foreign: await flawAt(await peerWith(keysOf({ signer }))),
+    early: await flawAt(await peerWith(keysOf({ atUnixMs: Date.now() + YEAR_MS }))),
+    otherNode: await flawAt(await peerWith(keysOf({ nodeId: 'n-other001' }))),
+    otherCluster: await flawAt(await peerWith(keysOf(), { ...hello, clusterId: 'c-other001' })),
+    otherDisk: await flawAt(await peerWith(keysOf()), 'it has another disk'),
+    refusing: await flawAt(await peerWith(keysOf(), { kind: 'refused', reason: 'any' })),
+  }).toEqual({
+    foreign: 'certificate',
+    early: 'expired',
+    otherNode: 'identity',
+    otherCluster: 'identity',
+    otherDisk: 'data',
+    refusing: 'refusedByPeer',
+  });
+});
+
+test('a path that loses large packets is told from a peer that stands still', async () => {
+  const port = await peerWith(keysOf());
+  const narrow = createServer({ allowHalfOpen: true }, (near) => {
+    const far = connect({ host, port, allowHalfOpen: true });
+    for (const [from, to] of [
+      [near, far],
+      [far, near],
+    ] as const) {
+      from.on('data', (chunk) => chunk.length <= 500 && to.write(chunk));
+      from.on('end', () => to.end()).on('error', () => to.destroy());
+    }
+  });
+  const frozen = await listening(createServer({ allowHalfOpen: true, pauseOnConnect: true }));
+  expect(await Promise.all([flawAt(await listening(narrow)), smallPacketsPass({ host, port: frozen })])).toEqual([
+    'largePackets',
+    false,
+  ]);
+}, 60_000);

@@ -1,0 +1,73 @@
+/** The simulator finds deliberate bugs. That tests the simulator and not the product, so it is a system test. */
+import { describe, expect, it } from 'vitest';
+import { CONTROLS, type ControlName } from '../../../simulation/controls.ts';
+import { minimise } from '../../../simulation/minimise.ts';
+import { faultsOf, type Outcome, simulate } from '../../../simulation/simulation.ts';
+
+const CONTROL_SEEDS = 90;
+/** These controls need more seeds than that; `npm run sim -- --controls` finds them. */
+const RARE: readonly ControlName[] = [
+  'binds the lowest ballot',
+  'votes with an empty disk after a lost one',
+  'saves the decided slot apart from the log',
+  'overlooks a missing page of a promise',
+  'takes a damaged record for an empty slot',
+  'counts a lost value as none',
+  'reads without a round',
+  'reads on the strength of an earlier round',
+  'leaves the configuration out of a snapshot',
+  'ends a lease that was renewed since',
+  'counts by the quorums of the configuration before',
+  'answers each prepare with everything',
+];
+/** The search begins at the seed that last caught the control, if that was a late one. */
+const BEGINS_AT: ReadonlyMap<string, number> = new Map([
+  ['proposes before it learned what is decided', 23],
+  ['believes a notice about any ballot', 11],
+  ['counts what is decided for a leader that it has left', 12],
+  ['counts a learner as a voter', 23],
+  ['takes a torn record for a whole one', 16],
+  ['takes a misdirected record for good', 336],
+  ['does not check digests', 11],
+  ['leaves the sessions out of a snapshot', 98],
+  ['takes a snapshot for one of the next slot', 11],
+  ['trims the log above the snapshot', 47],
+  ['forgets its promise when the log is trimmed', 407],
+  ['reads past what earlier leaders decided', 23],
+  ['ends leases by a clock that runs twice as fast', 29],
+  ['leaves the leases out of a snapshot', 68],
+  ['never tells a follower to stop', 27],
+  ['writes again for a retried request', 71],
+]);
+/** These controls break liveness only: the cluster does not recover in time. */
+const ONLY_SLOW: ReadonlySet<string> = new Set(['never tells a follower to stop']);
+
+describe('negative controls', () => {
+  const quick = Object.entries(CONTROLS).filter(([name]) => !RARE.some((rare) => rare === name));
+
+  it('reduces a failing seed to few of its faults, which fail again alike', () => {
+    const control = CONTROLS['forgets its promise at a crash'];
+    const seed = firstCaught(control, CONTROL_SEEDS);
+    const failed = simulate(seed, { control });
+    const { only, outcome } = minimise(failed, control);
+    expect(only.length).toBeLessThan(faultsOf(seed).length);
+    expect(outcome.violation?.invariant).toBe(failed.violation?.invariant);
+    expect(simulate(seed, { control, only })).toEqual(outcome);
+  });
+
+  it.each(quick)('catches a node that %s', (name, control) => {
+    let caught: Outcome['violation'] = null;
+    const first = BEGINS_AT.get(name) ?? 1;
+    for (let seed = first; seed < first + CONTROL_SEEDS && caught === null; seed++) {
+      const { violation } = simulate(seed, { control });
+      // It must be caught as unsafe; being slow in some seeds does not count.
+      if (violation?.invariant !== 'liveness' || ONLY_SLOW.has(name)) caught = violation;
+    }
+    expect(caught).not.toBeNull();
+  });
+});
+
+function firstCaught(control: (typeof CONTROLS)[ControlName], upToSeed: number): number {
+  for (let seed = 1; seed <= upToSeed; seed++) if (simulate(seed, { control }).violation !== null) return seed;
+  throw new Error(`not caught within ${upToSeed} seeds`);
+}

@@ -1,0 +1,53 @@
+import assert from 'node:assert';
+import { afterAll, expect, test } from 'vitest';
+import { startFleetSeeds } from '../../../simulation/fleet/fleet-seeds.ts';
+import { KNOWN_SEEDS } from '../../../simulation/fleet/known-seeds.ts';
+
+/** Nothing here waits for real time, so this only ends a simulation that hangs. */
+const options = { timeout: 900_000 };
+const seeds = await startFleetSeeds(1);
+afterAll(() => seeds.close());
+
+/** Every fifth seed takes the next opening, and there are seventeen. */
+const SAME_OPENING_EVERY = 85;
+
+test.for([
+  [5, 'abandonReseed: Check the hosts'],
+  [20, 'restart: Report the hosts that did not answer'],
+  [25, 'apply: Report the hosts that did not answer'],
+  [30, 'followHost: Report the hosts that did not answer'],
+  [35, 'rotationRound: New certificates: restart the nodes of earlier releases'],
+  [40, 'rotation: Replace the CA after a renewal'],
+  [45, 'rotation: Create a CA in place of the lost one'],
+  [50, 'recover: Save what only a running node has'],
+  [55, 'restoreAsNew: Report the hosts that did not answer'],
+  [60, 'rotation: Put the intermediate in place'],
+] as const)('the opening of seed %i leads to "%s", and breaks no promise', options, async ([first, step]) => {
+  let begun = 0;
+  // An operator may change their mind before that step.
+  for (let day = 0; day < 10 && begun === 0; day++) {
+    const [outcome] = await seeds.run({ seed: first + day * SAME_OPENING_EVERY, count: 1 });
+    expect(outcome).toMatchObject({ violation: null, lines: [] });
+    begun = outcome?.seen[`begun ${step}`] ?? 0;
+  }
+  expect(begun).toBeGreaterThan(0);
+});
+test('days with restores to a moment break no promise', options, async () => {
+  let checks = 0;
+  for (const seed of [4, 17]) {
+    const [outcome] = await seeds.run({ seed, count: 1 });
+    expect(outcome).toMatchObject({ violation: null, lines: [] });
+    checks += outcome?.seen['checks of a restored moment'] ?? 0;
+  }
+  expect(checks).toBeGreaterThan(0);
+});
+
+test.for(seeds.controls)('the known seed of %s finds its harm, and passes with the guard', options, async (control) => {
+  const [seed, invariant] = KNOWN_SEEDS[control] ?? assert.fail('the control has no known seed');
+  expect(await seeds.run({ seed, count: 1, control })).toMatchObject([{ violation: { invariant } }]);
+  expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
+});
+
+test.for([600_666, 600_687])('seed %i offers no abandonment once the new data has served', options, async (seed) => {
+  expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
+});

@@ -1,0 +1,306 @@
+/** The simulated host and a real SSH host give the same outputs and exit codes, and are left with the same files. */
+import { writeFileSync } from 'node:fs';
+import { userInfo } from 'node:os';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { birthOf, dataDirOn, setAsideIn } from '../../../../cluster-node/contract/host-layout.ts';
+import { SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
+import { findClusters } from '../../../../electron/engine/changes/adoption/found-on-host.ts';
+import { listBackups, readBackupFile } from '../../../../electron/engine/changes/backup/place-scripts.ts';
+import {
+  listDataFolders,
+  readHostFile,
+  surveyData,
+} from '../../../../electron/engine/changes/data-folders/salvage-scripts.ts';
+import { fenceData, stopGeneration, takeBackData } from '../../../../electron/engine/changes/generations/fence.ts';
+import { captureHost } from '../../../../electron/engine/changes/install/host/capture.ts';
+import { LOCK_LOST } from '../../../../electron/engine/changes/install/host/lock-fence.ts';
+import { sha256 } from '../../../../electron/engine/changes/install/host/look.ts';
+import { observeHost } from '../../../../electron/engine/changes/install/host/observe-script.ts';
+import { applySteps, NOT_OURS } from '../../../../electron/engine/changes/install/host/step-script.ts';
+import type { HostStep } from '../../../../electron/engine/changes/install/plan/host-plan.ts';
+import type { Resource } from '../../../../electron/engine/changes/install/plan/resources.ts';
+import { runCommand } from '../../../../electron/engine/changes/maintenance/reboot-scripts.ts';
+import { probeDisks } from '../../../../electron/engine/changes/members/disk-probe.ts';
+import {
+  checkRoom,
+  configuredDataDir,
+  moveFolder,
+  removeEmptyFolders,
+  THERE_IS_SOMETHING,
+} from '../../../../electron/engine/changes/members/move-scripts.ts';
+import { changeRecord, type RecordChange, readRecord } from '../../../../electron/engine/changes/record/ask-host.ts';
+import { lockLines } from '../../../../electron/engine/changes/record/lock-file.ts';
+import { listSetAside, removeSetAside } from '../../../../electron/engine/changes/restore/set-aside-scripts.ts';
+import { answer, hasFolder } from '../../../../electron/engine/hosts/port/probes.ts';
+import { sshSession } from '../../../../electron/engine/hosts/port/ssh-transport.ts';
+import type { HostSession } from '../../../../electron/engine/hosts/port/transport.ts';
+import { SshPool } from '../../../../electron/engine/hosts/ssh/pool.ts';
+import { type SshServer, startEmbedded } from '../../../fixtures/ssh/places.ts';
+import type { SimulatedHosts } from '../../../simulation/fleet/host/hosts.ts';
+import { playOverSsh, playSimulated, type Stage, type Story } from '../../../simulation/fleet/host/two-hosts.ts';
+
+const nodeId = 'n-00000001';
+const clusterId = 'c-00000001';
+const generationId = `${clusterId}/2/1700000000000`;
+const phase = 'Configuration';
+const failed = (exitCode: number) => ({ kind: 'commandFailed', exitCode });
+
+const access = (mode: number) => ({ owner: null, group: null, mode });
+const step = (resource: Resource): HostStep => ({ resource, change: 'update', diff: null, why: '' });
+
+function file(path: string, content: string, secret = false): Resource {
+  return {
+    phase,
+    kind: 'file',
+    path,
+    content,
+    secret,
+    digest: sha256(content),
+    access: access(secret ? 0o600 : 0o644),
+  };
+}
+
+function apply({ run, place }: Stage, steps: readonly HostStep[], more = {}) {
+  return run(applySteps, { steps, place: place.name, runDir: place.node(nodeId).runDir, ...more });
+}
+
+const write = (stage: Stage, files: Record<string, string>) =>
+  apply(
+    stage,
+    Object.entries(files).map(([path, content]) => step(file(path, content))),
+  );
+
+function dataOf(dataDir: string, generation: string) {
+  const files = {
+    superblock: JSON.stringify({ clusterId: generation }),
+    'log/1': generation,
+    'snapshots/1': generation,
+  };
+  return Object.fromEntries(Object.entries(files).map(([name, content]) => [`${dataDir}/${name}`, content]));
+}
+
+/** The lock as the operation `token` of the console `holder` sees it. */
+function lockOf({ run, place }: Stage, holder: string, token: string) {
+  const at = { place, clusterId, holder, token };
+  const change = (asked: RecordChange) => run(changeRecord, { ...at, change: asked });
+  const owner = { who: 'somebody', consoleId: holder, operationId: token, title: 'A change', sinceUnixMs: 1 };
+  const lock = (ttlSeconds: number) => ({ ttlSeconds, lines: lockLines({ ttlSeconds, holder, token, owner }) });
+  return {
+    fence: { path: place.operationLock(clusterId), token, mayVanish: false },
+    read: () => run(readRecord, at),
+    take: (ttlSeconds = 90) => change({ kind: 'take', ...lock(ttlSeconds) }),
+    renew: () => change({ kind: 'renew', ...lock(90) }),
+    write: (sequence: number) =>
+      change({ kind: 'write', sequence, text: JSON.stringify({ sequence, by: token }, null, 2) }),
+    release: (made: string[] = []) => change({ kind: 'release', made }),
+  };
+}
+
+describe.skipIf(process.platform !== 'linux')('a simulated host is like a real one (needs Linux)', () => {
+  const pool = new SshPool({ knownHostsPaths: [] });
+  let server: SshServer;
+  let session: HostSession;
+
+  beforeAll(async () => {
+    server = await startEmbedded();
+    session = sshSession(await pool.connection(server.target));
+  });
+  afterAll(async () => {
+    pool.close();
+    await server.stop();
+  });
+
+  async function onBoth(story: Story, setUp?: (hosts: SimulatedHosts) => void): Promise<void> {
+    const real = await playOverSsh(story, { session, user: userInfo().username, folder: server.folder });
+    expect(await playSimulated(story, setUp)).toEqual(real);
+  }
+
+  it('when a node is installed, examined, found by another console, and removed', () => {
+    const program = { localPath: join(server.folder, 'program'), sha256: sha256('a program'), bytes: 9, mode: 0o755 };
+    writeFileSync(program.localPath, 'a program');
+    return onBoth(async (stage) => {
+      const { run, note, place, home } = stage;
+      const { configDir, config, tlsDir, dataDir, versionLinks, unit } = place.node(nodeId);
+      const remotePath = place.release('1');
+      const scripted: Resource[] = [
+        { phase, kind: 'folder', path: `${home}/.synod/releases/1`, access: access(0o750) },
+        { phase, kind: 'folder', path: dataDir, access: access(0o700) },
+        file(config, '{}'),
+        file(`${tlsDir}/peer.key`, 'a key', true),
+        { phase, kind: 'link', path: versionLinks.release, to: '../../releases/2' },
+      ];
+      const shipped = { path: remotePath, access: access(program.mode), digest: program.sha256, bytes: program.bytes };
+      const present = [...scripted, { phase, kind: 'shipped', source: 'release', ...shipped } as const];
+      const observe = (resources: readonly Resource[]) =>
+        run(observeHost, { place, nodeId, resources, dataDir, known: [], host: 'host', login: 'login' });
+      await observe(present);
+      await apply(stage, scripted.map(step));
+      const upload = { ...program, remotePath, partPath: `${remotePath}.part`, compress: 'always' } as const;
+      expect((await stage.session.upload(upload)).identity).not.toBeNull();
+      expect((await stage.session.upload(upload)).identity).toBeNull();
+      await write(stage, { [`${dataDir}/peers.json`]: '[]' });
+      expect(await observe(present)).toMatchObject({ observed: { filled: new Set([dataDir]) } });
+      for (const withKeys of [false, true]) await run(findClusters, { place, withKeys });
+      const captured = await stage.session.run(captureHost, { whole: null, folders: [configDir] }, {});
+      note(captured.map((line) => line.replace(/ \S+$/, '')));
+      expect(await apply(stage, [step(file(dataDir, 'no folder'))])).toEqual(failed(NOT_OURS));
+      expect(await apply(stage, scripted.map(step), { onlyWith: `${home}/missing` })).toEqual(failed(NOT_OURS));
+      const gone: Resource[] = [
+        { phase, kind: 'noService', nodeId, unit },
+        { phase, kind: 'noTree', path: configDir },
+        { phase, kind: 'noFile', path: remotePath },
+        { phase, kind: 'noEmptyFolder', path: place.nodesDir },
+        { phase, kind: 'noEmptyFolder', path: `${home}/.synod` },
+      ];
+      await observe(gone);
+      await apply(stage, gone.map(step));
+      expect(await run(hasFolder, place.nodesDir)).toBe(false);
+    });
+  });
+
+  it('when two consoles want the lock and write the record', () =>
+    onBoth(async (stage) => {
+      const [first, again, second] = [
+        lockOf(stage, 'k-1', 'o-1'),
+        lockOf(stage, 'k-1', 'o-2'),
+        lockOf(stage, 'k-2', 'o-3'),
+      ];
+      expect(await apply(stage, [], { fence: first.fence })).toEqual(failed(LOCK_LOST));
+      await apply(stage, [], { fence: { ...first.fence, mayVanish: true } });
+      expect(await first.take()).toMatchObject({ done: 'taken' });
+      expect(await second.take()).toMatchObject({ done: null, kept: { lock: 'held' } });
+      await first.renew();
+      for (const sequence of [2, 2, 3]) await first.write(sequence);
+      await second.write(4);
+      await second.release();
+      await again.take(0);
+      await first.renew();
+      await first.write(5);
+      expect(await second.take()).toMatchObject({ done: 'taken', kept: { lock: 'expired' } });
+      expect(await apply(stage, [], { fence: { ...again.fence, mayVanish: true } })).toEqual(failed(LOCK_LOST));
+      await second.release([`${stage.home}/.synod`, `${stage.home}/.synod/locks`]);
+      await second.renew();
+      await write(stage, { [first.fence.path]: 'of somebody else' });
+      await first.take();
+      expect(await first.read()).toMatchObject({ kept: { lock: 'foreign' } });
+    }));
+
+  it('when data is fenced, set aside, taken back and deleted', () =>
+    onBoth(async (stage) => {
+      const { run, place } = stage;
+      const paths = place.node(nodeId);
+      const { dataDir, config } = paths;
+      const { fence, take } = lockOf(stage, 'k-1', 'o-1');
+      const at = { node: { place, member: { nodeId }, dataDir }, generationId, fence };
+      const setAside = step({ phase, kind: 'setAside', path: dataDir, node: paths, generation: 2 });
+      const begin = async () => {
+        await run(fenceData, at);
+        await apply(stage, [{ ...setAside, to: setAsideIn(dataDir, 1) }]);
+        const configured = { [config]: '{"generation":{"number":2}}', [birthOf(paths, 2)]: 'born' };
+        await write(stage, { ...dataOf(dataDir, generationId), ...configured });
+      };
+      await write(stage, { ...dataOf(dataDir, clusterId), [config]: '{}', [`${dataDir}/recorder/1`]: 'flight' });
+      expect(await run(fenceData, at)).toEqual(failed(LOCK_LOST));
+      await take();
+      expect(await run(fenceData, { ...at, onlyBelow: 2 })).toBe(true);
+      await run(takeBackData, { ...at, generationId: `${clusterId}/2/5`, staysFenced: false });
+      for (const staysFenced of [true, false]) {
+        await begin();
+        await run(stopGeneration, { ...at, steps: staysFenced ? null : [step(file(config, '{}'))] });
+        await run(takeBackData, { ...at, staysFenced });
+      }
+      await begin();
+      expect(await run(fenceData, { ...at, onlyBelow: 2 })).toBe(false);
+      await write(stage, { [`${setAsideIn(dataDir, 7)}/${SUPERSEDED_FILE}`]: generationId });
+      expect(await run(listSetAside, { dataDir, config })).toMatchObject([{ generation: 1 }, { generation: 2 }]);
+      await run(listDataFolders, { dataDir, withSetAside: true });
+      await run(removeSetAside, { dataDir, fence });
+    }));
+
+  it.each([
+    ['was emptied', {}, ['lost']],
+    ['has its data set aside', { 'log/1': 'kept' }, []],
+  ])('when a node that %s gets its configuration from before', (_, aside, incarnations) =>
+    onBoth(async (stage) => {
+      const { run, place } = stage;
+      const paths = place.node(nodeId);
+      const { dataDir, config } = paths;
+      const { fence, take } = lockOf(stage, 'k-1', 'o-1');
+      await write(stage, dataOf(dataDir, generationId));
+      for (const [name, content] of Object.entries<string>(aside))
+        await write(stage, { [`${setAsideIn(dataDir, 1)}/${name}`]: content });
+      await take();
+      const node = { place, member: { nodeId }, dataDir };
+      const votedIn = { number: 1, startedAtUnixMs: 5 };
+      await run(stopGeneration, { node, fence, votedIn, steps: [step(file(config, '{}'))] });
+      const printed = new PassThrough();
+      await run(readHostFile, birthOf(paths, 1), { stdoutTo: printed });
+      expect(String(printed.read()).match(/(?<="incarnation":")\w+/g) ?? []).toEqual(incarnations);
+    }),
+  );
+
+  it('when data is moved, put back, and moved for good', () =>
+    onBoth(async (stage) => {
+      const { run, place, home } = stage;
+      const { dataDir, config, stateDir } = place.node(nodeId);
+      const { fence, take } = lockOf(stage, 'k-1', 'o-1');
+      const folders = { old: dataDir, new: dataDirOn(`${home}/disk`, nodeId), config, isBegun: false };
+      const copy = (isBegun: boolean) =>
+        run(moveFolder, { folders: { ...folders, isBegun }, fence, action: { kind: 'copy' } });
+      expect(await run(checkRoom, folders)).toEqual(failed(1));
+      await write(stage, { ...dataOf(dataDir, clusterId), [config]: '{"dataDir": "data"}' });
+      expect(await run(configuredDataDir, config)).toBe(dataDir);
+      await run(probeDisks, { folders: { old: stateDir, new: home }, oldDataDir: dataDir, withinSeconds: 30 });
+      await run(checkRoom, folders);
+      expect(await copy(false)).toEqual(failed(LOCK_LOST));
+      await take();
+      await copy(false);
+      await run(listDataFolders, { dataDir, withSetAside: false });
+      expect(await run(checkRoom, folders)).toEqual(failed(THERE_IS_SOMETHING));
+      await run(moveFolder, { folders, fence, action: { kind: 'undo', isChosen: true } });
+      await run(removeEmptyFolders, [`${home}/disk`, dataDir]);
+      await copy(false);
+      await copy(true);
+      await write(stage, { [config]: JSON.stringify({ dataDir: folders.new }), [`${dataDir}/lock`]: '' });
+      expect(await copy(true)).toEqual(failed(THERE_IS_SOMETHING));
+      await run(moveFolder, { folders, fence, action: { kind: 'delete', isChosen: false } });
+    }));
+
+  it('when files are read, or are missing', () => {
+    const programPath = join(server.folder, 'empty');
+    writeFileSync(programPath, '');
+    return onBoth(async (stage) => {
+      const { run, place, home } = stage;
+      const [path, missing] = [`${home}/backup`, `${home}/missing`];
+      await write(stage, { [path]: 'its content' });
+      const [first, second] = [new PassThrough(), new PassThrough()];
+      const read = Promise.all([text(first), text(second)]);
+      await run(readHostFile, path, { stdoutTo: first });
+      await run(readBackupFile, { path, asNode: false }, { stdoutTo: second });
+      expect(await read).toEqual(['its content', 'its content']);
+      expect(await run(readHostFile, missing)).toEqual(failed(1));
+      for (const mayBeMissing of [true, false])
+        await run(listBackups, { path: missing, asNode: false, clusterId, mayBeMissing });
+      const source = { dataDir: missing, stateDir: missing };
+      expect(await run(surveyData, { source, place, runtimeVersion: '1', programPath })).toEqual(failed(1));
+    });
+  });
+
+  it('when a command fails, is cancelled, or is not answered in time', () => {
+    let commands = 0;
+    return onBoth(
+      async ({ run }) => {
+        expect(await run(runCommand, 'false')).toEqual(failed(1));
+        expect(await run(runCommand, 'sleep 5', { timeoutMs: 1500 })).toMatchObject({ kind: 'outcomeUnknown' });
+        expect(await run(answer, null, { signal: AbortSignal.abort() })).toMatchObject({ kind: 'aborted' });
+        expect(await run(answer, null)).toBeUndefined();
+      },
+      (hosts) => {
+        hosts.onCall = ({ name }) => (name === 'runCommand' && ++commands === 2 ? { answersAfterMs: 5000 } : undefined);
+      },
+    );
+  });
+});

@@ -1,0 +1,14 @@
+/** The branches of each change, as fixed stories. They share one file, because loading the engine costs more than a story. */
+import { makeSwappable } from '../../../simulation/fleet/virtual/swap.ts';
+
+makeSwappable();
+await import('./stories/adoption.ts');
+await import('./stories/members.ts');
+await import('./stories/moment.ts');
+await import('./stories/moved-host.ts');
+await import('./stories/recovery.ts');
+await import('./stories/restore.ts');
+await import('./stories/rolling.ts');
+await import('./stories/rotation.ts');
+await import('./stories/slow.ts');
+await import('./stories/unfinished.ts');

@@ -1,0 +1,252 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect } from 'vitest';
+import type { Operation } from '../../../../../electron/contract/model.ts';
+import {
+  type ClusterRecord,
+  signRecord,
+  verifyRecord,
+} from '../../../../../electron/engine/changes/record/cluster-record.ts';
+import { LOCK_SECONDS } from '../../../../../electron/engine/changes/record/lock-file.ts';
+import { printed } from '../../../../fixtures/engine/printed.ts';
+import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
+import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
+import { expectNothingToApply, saying, story } from '../../../../simulation/fleet/stories/story.ts';
+
+const passphrase = 'correct horse battery staple';
+const HOSTS = [1, 2, 3];
+
+const keyFile = ({ stateDir, clusterId }: Desk, name: string) => join(stateDir, 'clusters', clusterId, name);
+const namesIn = (stage: Stage, folder: string) =>
+  HOSTS.map((host) => stage.host(host).files.list(`${stage.host(host).home}/.synod/${folder}`));
+const textsOf = ({ clusterId }: Desk, stage: Stage) =>
+  HOSTS.map((host) => stage.host(host).files.text(stage.place.clusterRecord(clusterId)) ?? '');
+/** As they are, signed by the authority that this console knows. */
+const recordsOf = (desk: Desk, stage: Stage) =>
+  textsOf(desk, stage).map((text) => verifyRecord(text, [readFileSync(keyFile(desk, 'ca.pem'), 'utf8')]).record);
+const look = (desk: Desk, { hosts = [1], authority = null as string | null } = {}) =>
+  desk.calls.clusters.lookToAdopt({ hostIds: hosts.map((host) => desk.hostId(host)), cluster: null, authority });
+const exportKeys = ({ calls, clusterId }: Desk) => calls.clusters.exportKeys({ clusterId, passphrase });
+const lockOf = ({ steps }: Operation) => steps.find(({ step }) => step === 'Lock')?.detail;
+
+/** As if another console with the key had written it on the third host. */
+function plant(desk: Desk, stage: Stage, record: ClusterRecord): void {
+  const read = (name: string) => readFileSync(keyFile(desk, name), 'utf8');
+  const text = signRecord(record, { certificate: read('ca.pem'), key: read('ca.key') });
+  stage.host(3).files.write(stage.place.clusterRecord(desk.clusterId), text);
+}
+
+/** It has the key, and its own names for the hosts. */
+async function secondConsole(ann: Desk, stage: Stage): Promise<Desk> {
+  const bob = await stage.newConsole(HOSTS, 'b');
+  await bob.calls.clusters.importKeys({ sealed: (await exportKeys(ann)).sealed, passphrase });
+  await bob.adopt();
+  await bob.whole();
+  return bob;
+}
+
+describe('the record of a cluster', () => {
+  story(
+    'is on each host, signed by its authority, and is not written again when nothing is done',
+    async (ann, stage) => {
+      const { clusterId } = ann;
+      const [record] = recordsOf(ann, stage);
+      expect(record).toMatchObject({
+        sequence: 2,
+        cluster: {
+          clusterId,
+          name: 'main',
+          place: 'home',
+          releaseVersion: (await ann.calls.fleet.get()).engineVersion,
+        },
+        lastOperation: { kind: 'clusterCreate', result: 'succeeded' },
+        members: HOSTS.map((host) => ({ name: `node-${host}`, host: { name: `host-${host}` } })),
+      });
+      expect(recordsOf(ann, stage)).toEqual([record, record, record]);
+      expect(textsOf(ann, stage).join()).not.toMatch(/PRIVATE|clientKey|auth"/);
+      await ann.done(ann.calls.clusters.resume({ clusterId }));
+      expect(recordsOf(ann, stage)).toEqual([record, record, record]);
+      expect(namesIn(stage, 'locks')).toEqual([[], [], []]);
+    },
+  );
+
+  story('that shares its number with another is settled by adopting, and the next change', async (ann, stage) => {
+    const record = recordsOf(ann, stage)[0]!;
+    plant(ann, stage, { ...record, lastOperation: { ...record.lastOperation, title: 'Another' } });
+    expect(await ann.failure(ann.restart())).toMatchObject({ kind: 'behind' });
+    await ann.adopt();
+    await ann.done(ann.restart());
+    expect(new Set(textsOf(ann, stage)).size).toBe(1);
+  });
+
+  story('of a superseded generation does not count, although its number is higher', async (ann, stage) => {
+    const record = recordsOf(ann, stage)[0]!;
+    stage.empty(1, 2);
+    await ann.reopen();
+    await ann.done(ann.recover());
+    plant(ann, stage, { ...record, sequence: 1_000_500 });
+    expect(await look(ann, { hosts: [3] })).toMatchObject({ standing: 'same' });
+    await ann.done(ann.restart());
+    expect(recordsOf(ann, stage).map(({ cluster }) => cluster.generation?.number)).toEqual([2, 2, 2]);
+  });
+
+  story('is refused if it was tampered with, and named where others are sound', async (ann, stage) => {
+    const [sound = ''] = textsOf(ann, stage);
+    const tamper = (from: string, to: string) =>
+      stage.host(2).files.write(stage.place.clusterRecord(ann.clusterId), sound.replace(from, to));
+    tamper('"name": "main"', '"name": "others"');
+    expect(await ann.failure(ann.restart())).toMatchObject({
+      kind: 'recordNotOurs',
+      host: 'host-2',
+      message: saying('its signature does not match its content'),
+    });
+    expect(await ann.plan()).toMatchObject({ hash: null, refusals: [saying('cannot be trusted')] });
+    expect(namesIn(stage, 'locks')).toEqual([[], [], []]);
+    expect(textsOf(ann, stage)[0]).toBe(sound);
+
+    tamper('"sequence": 2', '"sequence": 9');
+    const bob = await stage.newConsole([1, 2], 'b');
+    await expect(look(bob, { hosts: [2] })).rejects.toMatchObject({
+      data: { kind: 'recordNotOurs', message: saying('b-2') },
+    });
+    expect(await look(bob, { hosts: [2, 1] })).toMatchObject({
+      sequence: 2,
+      differences: [saying('The record on b-2 cannot be trusted')],
+    });
+  });
+});
+
+describe('a second console', () => {
+  story(
+    'is shown what it would take over, and refuses another authority than the one that was named',
+    async ({ clusterId }, stage) => {
+      const bob = await stage.newConsole([1, 2], 'b');
+      const { authority, members, ...found } = await look(bob);
+      expect(found).toMatchObject({
+        clusterId,
+        name: 'main',
+        sequence: 2,
+        standing: 'new',
+        hasKey: false,
+        isAuthorityKnown: false,
+        lastOperation: { title: 'Apply to main', result: 'succeeded' },
+        differences: [],
+        newHosts: [{ name: 'host-3', address: stage.host(3).address }],
+      });
+      expect(members.map(({ host, state }) => `${host} ${state}`)).toEqual(['b-1 seen', 'b-2 seen', 'host-3 unknown']);
+      expect((await bob.calls.fleet.get()).clusters).toEqual([]);
+      await expect(look(bob, { authority: `SHA256:${'0'.repeat(64)}` })).rejects.toMatchObject({
+        data: { kind: 'wrongAuthority', message: saying(authority) },
+      });
+      expect(await look(bob, { authority })).toMatchObject({ isAuthorityKnown: true });
+    },
+  );
+
+  story(
+    'restarts without the key, says what it cannot do, and gets the key only with its passphrase',
+    async (ann, stage) => {
+      const { clusterId } = ann;
+      const bob = await stage.newConsole(HOSTS, 'b');
+      const { clusters } = bob.calls;
+      expect(await bob.adopt()).toMatchObject({ standing: 'same', hasKey: false, newHosts: [] });
+      await bob.whole();
+      await expectNothingToApply(bob);
+      const { steps } = await bob.done(bob.restart());
+      expect(steps.find(({ step }) => step === 'Record')).toMatchObject({ state: 'skipped' });
+      const recovery = await bob.calls.recoveries.preview({ clusterId, without: [] });
+      expect(recovery).not.toHaveProperty('failure');
+      expect(recovery.refusals).toEqual([expect.not.stringContaining('key'), saying('key')]);
+      const failure = await bob.failure(clusters.resume({ clusterId }));
+      expect(failure).toMatchObject({ kind: 'noAuthorityKey' });
+      expect(printed(failure)).toContain('synod cluster export-keys');
+      await expect(clusters.access({ clusterId })).rejects.toMatchObject({ data: { kind: 'noAuthorityKey' } });
+      expect(existsSync(keyFile(bob, 'ca.key'))).toBe(false);
+
+      const { sealed } = await exportKeys(ann);
+      expect(sealed).not.toContain('PRIVATE');
+      for (const wrong of [{ passphrase: `${passphrase}!` }, { sealed: sealed.replace('"main"', '"others"') }])
+        await expect(clusters.importKeys({ sealed, passphrase, ...wrong })).rejects.toMatchObject({
+          data: { kind: 'wrongPassphrase' },
+        });
+      const { authority } = await look(bob);
+      expect(await clusters.importKeys({ sealed, passphrase })).toMatchObject({ clusterId, authority });
+      expect(readFileSync(keyFile(bob, 'ca.key'), 'utf8')).toBe(readFileSync(keyFile(ann, 'ca.key'), 'utf8'));
+    },
+  );
+
+  story(
+    'upgrades the cluster. Whoever is behind changes nothing, even where hosts have lost their record',
+    async (ann, stage) => {
+      const bob = await secondConsole(ann, stage);
+      await bob.reopen(2);
+      await bob.done(bob.apply());
+      const failure = await ann.failure(ann.restart());
+      expect(failure).toMatchObject({ kind: 'behind', message: saying('this console knows 2') });
+      const plan = await ann.plan();
+      expect(plan).toMatchObject({ hash: null, refusals: [saying('Another console changed main')] });
+      for (const said of [failure, plan]) expect(printed(said)).toContain('synod cluster adopt --host host-1');
+      expect(await ann.failure(ann.apply())).toMatchObject({ kind: 'behind' });
+      expect(namesIn(stage, 'releases').map(({ length }) => length)).toEqual([2, 2, 2]);
+      expect(await look(ann)).toMatchObject({ standing: 'behind', hasKey: true });
+      expect(await ann.adopt()).toMatchObject({ standing: 'same' });
+      await ann.reopen(2);
+      await ann.done(ann.restart());
+      expect(await bob.failure(bob.restart())).toMatchObject({ kind: 'behind' });
+
+      for (const host of [2, 3]) stage.host(host).files.remove(stage.place.clusterRecord(ann.clusterId));
+      expect(await bob.failure(bob.restart())).toMatchObject({ kind: 'behind', host: 'b-1' });
+      await ann.done(ann.restart());
+      const [record, ...others] = recordsOf(ann, stage);
+      expect(others).toEqual([record, record]);
+      expect(record?.lastOperation).toMatchObject({ kind: 'clusterRestart', result: 'succeeded' });
+      expect(namesIn(stage, 'locks')).toEqual([[], [], []]);
+    },
+  );
+
+  story('takes over a new authority only by its name and with its key', async (ann, stage) => {
+    const bob = await secondConsole(ann, stage);
+    const old = await look(bob);
+    await ann.done(ann.rotate({ authority: true }));
+    await expect(look(bob)).rejects.toMatchObject({ data: { kind: 'recordNotOurs' } });
+    expect(await bob.failure(bob.restart())).toMatchObject({ kind: 'recordNotOurs', host: 'b-1' });
+    await bob.view(({ remedies }) => remedies?.[0]?.kind === 'adoptCluster');
+    const { sealed, authority } = await exportKeys(ann);
+    expect(authority).not.toBe(old.authority);
+    const importKeys = () => bob.calls.clusters.importKeys({ sealed, passphrase });
+    await expect(importKeys()).rejects.toMatchObject({ data: { kind: 'otherAuthority' } });
+    expect(await bob.adopt(authority)).toMatchObject({ hasKey: false });
+    await importKeys();
+    await bob.done(bob.restart());
+    await expectNothingToApply(bob);
+  });
+});
+
+describe('the operation lock of a killed console', () => {
+  story('is not held against that console', async (ann, stage) => {
+    await ann.killedAt('Restart node', ann.restart());
+    expect(namesIn(stage, 'locks').flat()).toHaveLength(3);
+    expect(lockOf(await ann.done(ann.restart()))).toBe('on 3 of 3 hosts');
+    expect(namesIn(stage, 'locks')).toEqual([[], [], []]);
+  });
+
+  story('is taken over once it has expired, and that is said', async (ann, stage) => {
+    const bob = await secondConsole(ann, stage);
+    await ann.reaches('Restart node', ann.restart());
+    ann.close();
+    await bob.adopt();
+    expect(await bob.failure(bob.restart())).toMatchObject({
+      kind: 'lockedByOther',
+      host: 'b-1',
+      message: expect.stringMatching(/expires in .* unless it is renewed/),
+    });
+    expect(await bob.ended(bob.act('nodeKill', 1))).toMatchObject({
+      state: 'failed',
+      steps: [],
+      failure: { kind: 'lockedByOther' },
+    });
+    await new Promise<void>((resolve) => stage.scheduler.after((LOCK_SECONDS + 1) * 1000, resolve));
+    expect(lockOf(await bob.done(bob.restart()))).toMatch(
+      /taken over on b-\d from .* \("Restart main"\), whose lock had expired/,
+    );
+  });
+});

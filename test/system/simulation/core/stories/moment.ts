@@ -1,0 +1,171 @@
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { describe, expect } from 'vitest';
+import { type ReplayRequest, replayedIn } from '../../../../../electron/contract/restore.ts';
+import { RecordedLog } from '../../../../fixtures/recorded-log.ts';
+import { LogStore } from '../../../../simulation/fleet/log-store.ts';
+import { CLUSTER } from '../../../../simulation/fleet/world.ts';
+import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
+import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
+import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
+
+const toRevision = (revision: number) => ({ target: { kind: 'revision', revision } }) as const;
+const latest = { target: { kind: 'latest' } } as const;
+const ago = (ms: number) =>
+  ({ target: { kind: 'time', atUnixMs: Math.floor(Date.now() - ms) }, typed: `${ms}ms` }) as const;
+
+/** After a backup, `k` becomes "1" to "4", with a piece after each. The third has a backup too. */
+async function record(stage: Stage) {
+  const store = new LogStore(stage);
+  const revisions = [await stage.put(1, 'k', '0')];
+  store.send();
+  for (const value of ['1', '2', '3', '4']) {
+    await sleep(20_000);
+    revisions.push(await stage.put(1, 'k', value));
+    await sleep(1000);
+    store.send({ withBackup: value === '3' });
+  }
+  const replay = (desk: Desk, request: ReplayRequest) =>
+    desk.use((calls) => replayedIn(calls.restores.replay({ from: store.location, into: CLUSTER, ...request })));
+  const restore = async (desk: Desk, request: ReplayRequest) => {
+    const { path, name } = await replay(desk, request);
+    return desk.restore({ kind: 'backup', path, name });
+  };
+  return { store, replay, restore, revisionOf: (value: number) => revisions[value] ?? 0 };
+}
+
+const flipped = (bytes: Buffer) => Buffer.concat([bytes.subarray(0, -1), Buffer.of((bytes.at(-1) ?? 0) ^ 1)]);
+
+describe('a restore to a moment', () => {
+  story('names revision and time, reaches both generations afterwards, and can be undone', async (ann, stage) => {
+    const { store, replay, restore, revisionOf } = await record(stage);
+    const { path, name } = await replay(ann, ago(30_000));
+    const { facts } = await ann.calls.restores.preview({
+      clusterId: ann.clusterId,
+      source: { kind: 'backup', path, name },
+    });
+    expect(facts[0]).toMatch(new RegExp(`revision ${revisionOf(2)} of main, made at \\S+Z\\. It was the last one at`));
+    await ann.done(ann.restore({ kind: 'backup', path, name }));
+    expect(await stage.get(2, 'k')).toBe('2');
+    store.send();
+    const raised = await stage.put(1, 'k', 'second');
+    await stage.put(1, 'k', 'wrong');
+    await sleep(1000);
+    store.send();
+    await expect(replay(ann, toRevision(5000))).rejects.toMatchObject({
+      data: { kind: 'noSuchMoment', remedies: [{ revision: revisionOf(4) }, { revision: raised - 1 }] },
+    });
+    await ann.done(restore(ann, toRevision(raised)));
+    expect(await stage.get(2, 'k')).toBe('second');
+    await ann.done(restore(ann, toRevision(revisionOf(1))));
+    expect(await stage.get(2, 'k')).toBe('1');
+    await ann.done(ann.restore({ kind: 'setAside', generation: 1 }));
+    expect(await stage.get(2, 'k')).toBe('4');
+  });
+
+  for (const step of ['Stop node', 'Begin the generation', 'Write and read'])
+    story(`is continued after "${step}" by the same words, later and without the store`, async (ann, stage) => {
+      const { restore, revisionOf } = await record(stage);
+      await ann.killedAt(step, restore(ann, ago(30_000)));
+      await sleep(20_000);
+      const { remedies } = await ann.view();
+      expect(remedies).toContainEqual(
+        expect.objectContaining({ command: expect.objectContaining({ revision: revisionOf(2) }) }),
+      );
+      stage.powerOff(5);
+      await ann.done(restore(ann, ago(30_000)));
+      expect([await stage.get(2, 'k'), (await ann.whole()).generationNumber]).toEqual(['2', 2]);
+    });
+
+  story(
+    'keeps its moment if it was killed before it stopped a node, but not after it has succeeded',
+    async (ann, stage) => {
+      const { replay, restore, revisionOf } = await record(stage);
+      await ann.killedAt('Upload', restore(ann, ago(50_000)));
+      await sleep(20_000);
+      expect((await replay(ann, ago(50_001))).manifest.revision).toBeGreaterThan(revisionOf(1));
+      await ann.done(restore(ann, ago(50_000)));
+      expect(await stage.get(2, 'k')).toBe('1');
+      expect((await replay(ann, ago(50_000))).manifest.revision).toBeGreaterThan(revisionOf(1));
+    },
+  );
+
+  story('is continued by the revision that the status names, and not by another', async (ann, stage) => {
+    const { restore, revisionOf } = await record(stage);
+    await ann.killedAt('Begin the generation', restore(ann, ago(30_000)));
+    await expect(restore(ann, toRevision(revisionOf(1)))).rejects.toMatchObject({ data: { kind: 'unfinishedChange' } });
+    await ann.done(restore(ann, { ...toRevision(revisionOf(2)), from: undefined }));
+    expect(await stage.get(2, 'k')).toBe('2');
+  });
+
+  story('makes a new cluster at a new console, and continues that although the store has grown', async (_, stage) => {
+    const { store, replay } = await record(stage);
+    const bob = await stage.newConsole([4, 5]);
+    const order = { name: 'late', hostIds: [bob.hostId(4)], peerPort: null, clientPort: null };
+    const begin = async () =>
+      bob.calls.backups.restore({ ...order, path: (await replay(bob, { ...latest, into: 'late' })).path });
+    await bob.killedAt('Configuration', begin());
+    await stage.put(1, 'k', 'later');
+    store.send();
+    const { clusterId } = await bob.done(begin());
+    const restored = stage.nodes.running().filter(({ node }) => node.config.clusterId === clusterId);
+    expect(restored.map((process) => process.valueOf('k'))).toEqual(['4']);
+  });
+
+  story('refuses a bad piece with the last good moment, and leaves no file', async (ann, stage) => {
+    const { store, replay, revisionOf } = await record(stage);
+    const [first = '', second = ''] = store.pieces;
+    const good = store.read(second);
+    for (const [bytes, kind, words] of [
+      [null, 'noSuchMoment', 'is missing'],
+      [flipped(good), 'badPiece', 'it is damaged'],
+      [good.subarray(0, -5), 'badPiece', 'it is cut off'],
+      [store.read(first), 'badPiece', 'another part of the log'],
+      [new RecordedLog().piece(0).bytes, 'badPiece', 'another cluster'],
+      [new RecordedLog(`${ann.clusterId}/2/1`).piece(0).bytes, 'badPiece', 'another generation'],
+    ] as const) {
+      store.replace(second, bytes);
+      await expect(replay(ann, toRevision(revisionOf(2)))).rejects.toMatchObject({
+        data: { kind, message: saying(words), remedies: [{ revision: revisionOf(1) }, { revision: revisionOf(3) }] },
+      });
+    }
+    expect(readdirSync(join(ann.stateDir, 'fetched'))).toEqual([]);
+    for (const value of [1, 3])
+      expect((await replay(ann, toRevision(revisionOf(value)))).manifest.revision).toBe(revisionOf(value));
+  });
+
+  story('begins with an older backup if the newest is damaged, and says so', async (ann, stage) => {
+    const { store, replay, revisionOf } = await record(stage);
+    const [older, newer = ''] = store.backups;
+    const intact = await replay(ann, latest);
+    store.replace(newer, flipped(store.read(newer)));
+    const { manifest } = await replay(ann, latest);
+    expect(manifest).toMatchObject({ revision: revisionOf(4), snapshotSha256: intact.manifest.snapshotSha256 });
+    expect([intact.manifest.replayed, manifest.replayed]).toMatchObject([
+      { backup: newer, pieces: 1, doubts: [] },
+      { backup: older, pieces: 4, doubts: [saying(newer)] },
+    ]);
+  });
+
+  story('asks whose moment is meant if the store has several clusters', async (ann, stage) => {
+    const { store, replay, revisionOf } = await record(stage);
+    for (const { name, bytes } of [
+      ...new RecordedLog('c-other111').backup(1, 'other'),
+      ...new RecordedLog('c-namesake').backup(1, CLUSTER),
+    ])
+      store.replace(name, bytes);
+    const bob = await stage.newConsole([5]);
+    const isMain = { manifest: { clusterId: ann.clusterId } };
+    expect(await replay(ann, latest)).toMatchObject(isMain);
+    for (const into of ['late', CLUSTER])
+      await expect(replay(bob, { ...latest, into })).rejects.toMatchObject({
+        data: { kind: 'whichCluster', message: saying('c-namesake') },
+      });
+    expect(await replay(bob, toRevision(revisionOf(2)))).toMatchObject(isMain);
+    expect(await replay(bob, { ...latest, cluster: ann.clusterId })).toMatchObject(isMain);
+    expect(await replay(bob, { ...latest, from: `${store.location}/${store.backups[0]}` })).toMatchObject(isMain);
+    await expect(replay(bob, { ...latest, cluster: 'none' })).rejects.toMatchObject({ data: { kind: 'notFound' } });
+    await expect(replay(ann, { ...latest, from: undefined })).rejects.toMatchObject({ data: { kind: 'noStore' } });
+  });
+});

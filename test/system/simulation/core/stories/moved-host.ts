@@ -1,0 +1,118 @@
+import { describe, expect } from 'vitest';
+import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
+import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
+import { expectNothingToApply, saying, story } from '../../../../simulation/fleet/stories/story.ts';
+
+const addressOf = (host: number) => `198.51.100.${host}`;
+const orderOf = (ann: Desk, host: number) => ({ hostId: ann.hostId(host), address: addressOf(host) });
+
+async function move(ann: Desk, host: number) {
+  const { operationIds, waiting } = await ann.calls.hosts.change(orderOf(ann, host));
+  expect(waiting).toEqual([]);
+  return { operationId: operationIds[0] ?? '' };
+}
+
+/** It is switched on with only its new address. */
+function carry(stage: Stage, host: number): void {
+  stage.powerOff(host);
+  stage.host(host).addresses.shift();
+  stage.powerOn(host);
+}
+
+/** The addresses at which a client with the console's endpoints is answered. */
+async function serving(ann: Desk, stage: Stage): Promise<string[]> {
+  const files = await stage.clientFiles(ann);
+  const answers = await stage.admitted(files, { serializable: false });
+  return files.endpoints.filter((_, at) => answers[at]).map((endpoint) => new URL(endpoint).hostname);
+}
+
+describe('a host with a new address', () => {
+  story('takes its node along while the others serve', async (ann, stage) => {
+    const { steps } = await stage.underLoad(() => ann.done(move(ann, 3)));
+    expect(steps.filter(({ step }) => step === 'Catch up')).toHaveLength(3);
+    expect(await serving(ann, stage)).toContain(addressOf(3));
+    await expectNothingToApply(ann);
+    const shared = await ann.calls.clusters.shared({ clusterId: ann.clusterId });
+    expect(shared).toMatchObject({ behind: null, record: { title: saying('Move host-3') } });
+  });
+
+  story('restarts a node whose files an interrupted change has replaced just after its start', async (ann, stage) => {
+    const { nodeId } = await ann.nodeOn(3);
+    await stage.host(3).services.restart(nodeId);
+    await ann.killedAt('Start node', move(ann, 3));
+    await ann.done(ann.apply());
+    expect(await serving(ann, stage)).toContain(addressOf(3));
+  });
+
+  story('goes on where the engine was killed, and takes a node along that was down', async (ann, stage) => {
+    await ann.done(ann.act('nodeStop', 2));
+    await stage.underLoad(async () => {
+      await ann.killedAt('Certificates', move(ann, 2));
+      await ann.killedAt('Catch up', ann.apply());
+      await ann.done(move(ann, 2));
+    });
+    expect(await serving(ann, stage)).toContain(addressOf(2));
+    await expectNothingToApply(ann);
+  });
+
+  story('waits for the others where all have moved, until most of them answer', async (ann, stage) => {
+    for (const host of [1, 2, 3]) carry(stage, host);
+    await ann.reopen();
+    expect(await ann.calls.hosts.change(orderOf(ann, 1))).toMatchObject({
+      operationIds: [],
+      waiting: [saying('host-2 and host-3 do not answer')],
+    });
+    expect(await ann.failure(move(ann, 2))).toMatchObject({
+      kind: 'hostsLeft',
+      message: saying('host-3 does not answer'),
+    });
+    expect(await serving(ann, stage)).toEqual([1, 2].map(addressOf));
+    await ann.done(move(ann, 3));
+    expect(await serving(ann, stage)).toEqual([1, 2, 3].map(addressOf));
+    await expectNothingToApply(ann);
+  });
+
+  story('follows where another host is down, which follows once it is back', async (ann, stage) => {
+    stage.powerOff(3);
+    await ann.reopen();
+    await ann.view(({ quorum, leader }) => quorum.working === 2 && leader !== null);
+    expect(await ann.failure(ann.restart())).toMatchObject({
+      kind: 'wouldLoseQuorum',
+      nextStep: saying('If host-3 is gone for good, first remove node-'),
+      remedies: [{ kind: 'removeNode' }, { kind: 'replaceNode' }],
+    });
+    // Its old address is still there, and with it a quorum that has no node to spare.
+    expect(await ann.failure(move(ann, 2))).toMatchObject({
+      kind: 'hostsLeft',
+      message: saying('fewer than 2 nodes working'),
+    });
+    expect(await serving(ann, stage)).toContain(stage.host(1).address);
+
+    carry(stage, 2);
+    // Its node does not start by itself.
+    stage.host(2).services.powerOff();
+    await ann.reopen();
+    await ann.view(({ health }) => health.level === 'bad');
+    expect(await ann.plan()).toMatchObject({ refusals: [], warnings: expect.arrayContaining([saying('host-3')]) });
+    expect(await ann.failure(ann.apply())).toMatchObject({
+      kind: 'hostsLeft',
+      message: saying('host-3 does not answer'),
+    });
+    expect(await serving(ann, stage)).toEqual([stage.host(1).address, addressOf(2)]);
+
+    stage.powerOn(3);
+    await ann.done(ann.apply());
+    expect(await serving(ann, stage)).toHaveLength(3);
+    await expectNothingToApply(ann);
+  });
+
+  story('leaves a node stopped that was stopped on purpose, and says so', async (ann, stage) => {
+    await ann.done(ann.act('nodeStop', 2));
+    expect((await ann.calls.hosts.previewChange(orderOf(ann, 2))).warnings.join('\n')).toContain('node-2 of');
+    expect(await ann.failure(move(ann, 2))).toMatchObject({ kind: 'hostsLeft', nextStep: saying('start node-2') });
+    expect(await ann.nodeOn(2)).toMatchObject({ condition: 'stopped' });
+    await ann.done(ann.act('nodeStart', 2));
+    await ann.done(move(ann, 2));
+    expect(await serving(ann, stage)).toContain(addressOf(2));
+  });
+});

@@ -1,0 +1,183 @@
+import { describe, expect } from 'vitest';
+import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
+import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
+import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
+
+async function loseMajority(ann: Desk, stage: Stage): Promise<void> {
+  stage.powerOff(2, 3);
+  await ann.reopen();
+}
+
+/** Makes the next script slow, so that hosts have time to return within its step. */
+function delayNextScript({ hosts }: Stage): void {
+  const usual = hosts.onCall;
+  hosts.onCall = () => {
+    hosts.onCall = usual;
+    return { arrivesAfterMs: 15_000 };
+  };
+}
+
+describe('a majority that returns', () => {
+  story('stays after a destruction that has deleted nothing', async (ann, stage) => {
+    stage.refuseSsh([1, 2, 3]);
+    await ann.reopen();
+    await ann.failure(ann.destroy());
+    stage.refuseSsh([]);
+    await stage.put(1, 'after the destruction');
+    const remedies = [{ kind: 'destroyCluster' }, { kind: 'abandonChange' }];
+    await expect(ann.apply()).rejects.toMatchObject({ data: { kind: 'unfinishedChange', remedies } });
+    await ann.done(ann.abandon());
+    await ann.whole();
+    expect(await stage.get(2, 'after the destruction')).toBe('new');
+  });
+
+  story('for a moment after the disks were read loses no write', async (ann, stage) => {
+    await loseMajority(ann, stage);
+    const begun = ann.recover();
+    await ann.reaches('Connect', begun);
+    stage.slowDown(15_000);
+    stage.powerOn(2);
+    await stage.put(1, 'meanwhile');
+    stage.powerOff(2);
+    await ann.done(begun);
+    expect(await stage.get(1, 'meanwhile')).toBe('new');
+  });
+
+  story('ends a recovery that has read the disks, and the survivor starts again', async (ann, stage) => {
+    await loseMajority(ann, stage);
+    const recovery = ann.recover();
+    await ann.reaches('Read the disks again', recovery);
+    delayNextScript(stage);
+    stage.refuseSsh([2, 3]);
+    stage.powerOn(2, 3);
+    await stage.put(2, 'before the generation');
+    expect(await ann.failure(recovery)).toMatchObject({
+      kind: 'consentOutdated',
+      message: saying('node-2 serves clients'),
+    });
+    expect(await stage.get(1, 'before the generation')).toBe('new');
+    stage.refuseSsh([]);
+    await ann.reopen();
+    await ann.whole();
+  });
+
+  story('takes back a recovery that has set the data aside, before the survivor starts', async (ann, stage) => {
+    await loseMajority(ann, stage);
+    const recovery = ann.recover();
+    await ann.reaches('Runtime', recovery);
+    stage.powerOn(2, 3);
+    for (const host of [2, 3]) stage.host(host).services.powerOff();
+    expect(JSON.stringify(await ann.failure(recovery))).toMatch(/consentOutdated.*host-2 answers again.*is abandoned/);
+    for (const host of [2, 3]) stage.host(host).services.boot();
+    await stage.put(2, 'after the generation');
+    expect(await stage.get(1, 'after the generation')).toBe('new');
+  });
+});
+
+describe('a recovered node that is lost too', () => {
+  story(
+    'is followed by a former member only if that loss is accepted. What an interrupted recovery has read is kept',
+    async (ann, stage) => {
+      const preview = async () => {
+        const { losesAll, account } = await ann.calls.recoveries.preview({ clusterId: ann.clusterId });
+        return [losesAll, account?.generation];
+      };
+      const { dataDir } = stage.place.node((await ann.nodeOn(3)).nodeId);
+      await stage.put(3, 'first');
+      await loseMajority(ann, stage);
+      await ann.done(ann.recover());
+      const second = await stage.put(1, 'second');
+      stage.powerOn(3);
+      await ann.reopen();
+      await ann.view(({ unfinished }) => unfinished.join().includes('stopped for good'));
+
+      stage.powerOff(1);
+      await ann.reopen();
+      expect(await preview()).toEqual([true, 1]);
+      expect(await ann.failure(ann.recover())).toMatchObject({ kind: 'lossNotAccepted' });
+      await ann.done(ann.recover({ acceptLoss: true }));
+      expect(await stage.put(3, 'third')).toBeGreaterThan(second + 999_000_000);
+      expect(await stage.get(3, 'first')).toBe('new');
+
+      stage.powerOff(3);
+      stage.host(3).files.remove(`${dataDir}/superblock`);
+      stage.powerOn(3);
+      await ann.reopen();
+      await ann.reaches('Start node', ann.recover());
+      stage.powerOff(3);
+      stage.powerOn(1);
+      stage.host(1).services.powerOff();
+      await ann.reopen();
+      expect(await preview()).toEqual([false, 4]);
+      await ann.done(ann.recover());
+      expect(await stage.get(1, 'third')).toBe('new');
+    },
+  );
+});
+
+describe('an interrupted recovery on emptied hosts', () => {
+  async function interrupt(ann: Desk, stage: Stage, step: string): Promise<void> {
+    await stage.put(3, 'k');
+    stage.empty(1, 2);
+    await ann.reopen();
+    await ann.killedAt(step, ann.recover());
+  }
+
+  story('is continued, although they have no files yet', async (ann, stage) => {
+    await interrupt(ann, stage, 'Begin the generation');
+    await ann.done(ann.recover());
+    expect((await ann.whole()).generationNumber).toBe(2);
+    expect(await stage.get(1, 'k')).toBe('new');
+  });
+
+  for (const [loss, kind] of [
+    ['empty', 'replaceNode'],
+    ['powerOff', 'applyPlan'],
+  ] as const)
+    story(`is continued without a node that is lost before any client writes: ${loss}`, async (ann, stage) => {
+      await interrupt(ann, stage, 'Verify');
+      stage[loss](1);
+      await ann.reopen();
+      const { nodes } = await ann.calls.recoveries.preview({ clusterId: ann.clusterId });
+      expect(nodes).toMatchObject([{ survives: false, staysMember: true }, { survives: true }, { survives: true }]);
+      expect(await ann.done(ann.recover())).toMatchObject({ remedies: [{ kind }] });
+      expect(stage.nodes.running().map(({ generation }) => generation)).toEqual([2, 2]);
+      expect(await stage.get(2, 'k')).toBe('new');
+    });
+
+  story('begins anew with its own writes if most of them are emptied again', async (ann, stage) => {
+    await interrupt(ann, stage, 'Verify');
+    await stage.put(3, 'k', 'later');
+    stage.empty(1, 2);
+    await ann.reopen();
+    await ann.done(ann.recover());
+    expect(await stage.get(1, 'k')).toBe('later');
+  });
+});
+
+story('a recovery reads a host whose connection died in an outage that is over', async (ann, stage) => {
+  await loseMajority(ann, stage);
+  stage.host(1).unplug();
+  stage.host(1).plugIn();
+  const { nodes } = await ann.calls.recoveries.preview({ clusterId: ann.clusterId });
+  expect(nodes.map(({ disk }) => disk)).toEqual(['read', 'away', 'away']);
+});
+
+story('a creation that has installed nothing is not recovered', async (ann) => {
+  await ann.done(ann.destroy());
+  const hostIds = [1, 2, 3].map((host) => ann.hostId(host));
+  await ann.killedAt('Connect', ann.calls.clusters.create({ name: 'main', hostIds, peerPort: null, clientPort: null }));
+  ann.clusterId = (await ann.calls.fleet.get()).clusters[0]?.clusterId ?? '';
+  const { clusterId, calls } = ann;
+  const { nodes, refusals } = await calls.recoveries.preview({ clusterId });
+  expect(refusals).toEqual([expect.stringContaining('nothing to recover')]);
+  const order = {
+    clusterId,
+    survivors: nodes.map(({ nodeId }) => nodeId),
+    acceptLoss: true,
+    confirmName: 'main',
+    why: null,
+  };
+  expect((await ann.failure(calls.recoveries.run(order)))?.remedies).toMatchObject([{ kind: 'applyPlan' }]);
+  await ann.done(ann.apply());
+});

@@ -1,0 +1,85 @@
+import { describe, expect } from 'vitest';
+import type { Operation } from '../../../../../electron/contract/model.ts';
+import { until } from '../../../../fixtures/until.ts';
+import { expectNothingToApply, story } from '../../../../simulation/fleet/stories/story.ts';
+
+const turnsOf = ({ steps }: Operation) =>
+  steps.filter(({ step, endedAtUnixMs }) => step === 'Catch up' && endedAtUnixMs !== null);
+
+describe('changing a cluster that serves', () => {
+  story('lists in the audit what an action has asked of a host, but not its looks', async (ann) => {
+    const { nodeId } = await ann.nodeOn(2);
+    await ann.done(ann.act('nodeStop', 2));
+    await ann.done(ann.act('nodeStart', 2));
+    expect(await ann.calls.audit.list({ limit: 1 })).toMatchObject([
+      { title: 'Start node-2', commands: [{ host: 'host-2', command: `agent: start ${nodeId}`, exitCode: 0 }] },
+    ]);
+  });
+
+  story('stops between two nodes when asked, and restarts the others the next time', (ann, stage) =>
+    stage.underLoad(async () => {
+      const { operations } = ann.calls;
+      const { operationId } = await ann.restart();
+      await until('the first turn', async () => turnsOf(await operations.get({ operationId })).length > 0);
+      const askedAtMs = performance.now();
+      const stopped = await operations.stop({ operationId });
+      expect(performance.now() - askedAtMs).toBeLessThan(10_000);
+      expect(stopped).toMatchObject({ state: 'unknown', failure: { kind: 'aborted' } });
+      expect(turnsOf(stopped).length).toBeLessThan(3);
+      // A node that was still catching up counts as restarted, once it works.
+      await ann.view(({ quorum }) => quorum.working === 3);
+      const restarted = stopped.steps.filter((row) => row.step === 'Restart node' && row.endedAtUnixMs !== null);
+      expect(turnsOf(await ann.done(ann.restart()))).toHaveLength(3 - restarted.length);
+      expect(turnsOf(await ann.done(ann.restart()))).toHaveLength(3);
+    }),
+  );
+
+  story(
+    'stops only one of two nodes that were each shown as one to spare, and moves none by an old preview',
+    (ann, stage) =>
+      stage.underLoad(async () => {
+        const { clusterId, nodes } = await ann.view();
+        const { actions, clusters } = ann.calls;
+        const followers = nodes.filter(({ condition }) => condition === 'follower').map(({ nodeId }) => nodeId);
+        const shown = await Promise.all(
+          followers.map(async (nodeId) => {
+            const stop = { kind: 'nodeStop', clusterId, nodeId } as const;
+            const change = { kind: 'move', clusterId, nodeId, dataFolder: '/srv' } as const;
+            const [ofStop, ofMove] = await Promise.all([actions.preview(stop), clusters.previewMembers(change)]);
+            return { stop: { ...stop, consent: ofStop.consent }, move: { change, consent: ofMove.consent } };
+          }),
+        );
+        const ends = await Promise.all(shown.map(({ stop }) => ann.ended(actions.run(stop))));
+        expect(new Set(ends.map(({ failure }) => failure?.kind))).toEqual(new Set([undefined, 'consentOutdated']));
+        const spared = ends.findIndex(({ state }) => state === 'failed');
+        const move = { ...shown[spared]!.move, confirmName: null, acceptOutage: true, why: null };
+        await expect(clusters.changeMembers(move)).rejects.toThrow(/node-\d no longer serves. Writes would stop/);
+        expect((await ann.view()).maintenance).toBeUndefined();
+        await ann.done(actions.run({ kind: 'nodeStart', clusterId, nodeId: followers[1 - spared] ?? '' }));
+        await ann.whole();
+      }),
+  );
+
+  story('plans a change of the timeouts as diffs, and applies it one node after the other', async (ann, stage) => {
+    await ann.calls.clusters.configure({ clusterId: ann.clusterId, heartbeatMs: 300, electionTimeoutMs: 1200 });
+    const { changes, hosts, hash } = await ann.plan();
+    expect(changes).toBeGreaterThan(0);
+    expect(JSON.stringify(hosts)).toContain('electionTimeoutMs');
+    expect(turnsOf(await stage.underLoad(() => ann.done(ann.apply(hash))))).toHaveLength(3);
+    await expectNothingToApply(ann);
+  });
+
+  story('goes over to another release node by node, when that is what is at hand', async (ann, stage) => {
+    const before = stage.nodes.running();
+    await ann.reopen(2);
+    const { steps } = await stage.underLoad(() => ann.done(ann.calls.clusters.resume({ clusterId: ann.clusterId })));
+    const times = steps
+      .filter(({ step }) => step === 'Start node')
+      .map((step) => [step.startedAtUnixMs ?? 0, step.endedAtUnixMs ?? 0] as const)
+      .toSorted(([one], [other]) => one - other)
+      .flat();
+    expect(times).toEqual(times.toSorted((one, other) => one - other));
+    await ann.whole();
+    expect(before.map(({ isAlive }) => isAlive)).toEqual([false, false, false]);
+  });
+});

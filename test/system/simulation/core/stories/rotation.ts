@@ -1,0 +1,120 @@
+import { describe, expect } from 'vitest';
+import type { ClientFiles } from '../../../../fixtures/engine/client-files.ts';
+import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
+import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
+import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
+
+const ALL = [true, true, true];
+const NONE = [false, false, false];
+const HOLD = { authority: true, hold: true };
+const WITHOUT_KEY = { authority: true, confirmName: 'main' };
+const passphrase = 'correct horse battery';
+
+const admissions = (stage: Stage, ...all: ClientFiles[]) => Promise.all(all.map((files) => stage.admitted(files)));
+
+async function withSshTo3(ann: Desk, stage: Stage, answers: boolean): Promise<void> {
+  stage.refuseSsh(answers ? [] : [3]);
+  await ann.reopen();
+}
+
+async function loseConsole(lost: Desk, stage: Stage) {
+  lost.close();
+  const next = await stage.newConsole([1]);
+  const { differences } = await next.adopt();
+  await next.view(({ quorum }) => quorum.working === 3);
+  return { next, differences };
+}
+
+describe('replacing certificates', () => {
+  story('does not cut off a working node whose host does not answer', async (ann, stage) => {
+    await withSshTo3(ann, stage, false);
+    expect((await ann.failure(ann.rotate({ authority: true })))?.message).toContain('node-3 works with the others');
+    await withSshTo3(ann, stage, true);
+    expect(await ann.failure(ann.rotate())).toMatchObject({
+      kind: 'unfinishedChange',
+      remedies: [{ kind: 'continueAuthority' }, {}],
+    });
+    await ann.done(ann.rotate({ authority: true }));
+    expect(await stage.admitted(await stage.clientFiles(ann))).toEqual(ALL);
+  });
+
+  story(
+    'gives up a new authority that a host holds up, and the clients go on with their old files',
+    async (ann, stage) => {
+      const old = await stage.clientFiles(ann);
+      await withSshTo3(ann, stage, false);
+      const failure = await ann.failure(ann.rotate({ authority: true }));
+      expect(failure?.message).toMatch(/node-3 works with the others.*stopped in "New certificates"/s);
+      const moved = await stage.clientFiles(ann);
+      await ann.done(ann.abandon());
+      await withSshTo3(ann, stage, true);
+      await ann.done(ann.apply());
+      expect(await admissions(stage, old, await stage.clientFiles(ann), moved)).toEqual([ALL, ALL, NONE]);
+      expect((await ann.view()).unfinished).toEqual([]);
+    },
+  );
+
+  story('ends a pause when the new authority is ordered again', async (ann, stage) => {
+    const old = await stage.clientFiles(ann);
+    for (const order of [HOLD, { authority: true }]) await stage.underLoad(() => ann.done(ann.rotate(order)));
+    expect(await admissions(stage, old, await stage.clientFiles(ann))).toEqual([NONE, ALL]);
+  });
+
+  story(
+    'brings clients back before a new authority pauses, and during the pause without ending it',
+    async (ann, stage) => {
+      const files = await stage.clientFiles(ann);
+      await stage.expire(ann);
+      await ann.done(ann.rotate(HOLD));
+      expect([await stage.admitted(files), (await ann.view()).keys?.replacement]).toEqual([ALL, 'paused']);
+      await stage.expire(ann);
+      expect((await ann.view()).health.remedies).toContainEqual({ kind: 'replaceAuthority', cluster: 'main' });
+      await ann.done(ann.rotate(HOLD));
+      expect(await admissions(stage, files, await stage.clientFiles(ann))).toEqual([ALL, ALL]);
+      await ann.done(ann.rotate({ finish: true }));
+      expect(await stage.admitted(await stage.clientFiles(ann))).toEqual(ALL);
+      expect((await ann.view()).keys?.replacement).toBeNull();
+    },
+  );
+});
+
+describe('a cluster whose console is lost', () => {
+  story('is adopted while it trusts two authorities, and refuses their clients only at the end', async (ann, stage) => {
+    const { clusterId } = ann;
+    const old = await stage.clientFiles(ann);
+    await stage.put(1, 'a');
+    const { next: bob } = await loseConsole(ann, stage);
+    await bob.done(bob.rotate(WITHOUT_KEY));
+    const between = await stage.clientFiles(bob);
+    const { next: eve, differences } = await loseConsole(bob, stage);
+    expect(differences).toContainEqual(saying('the nodes also trust'));
+    await eve.done(eve.rotate(WITHOUT_KEY));
+    const newest = await stage.clientFiles(eve);
+    expect(await admissions(stage, old, between, newest)).toEqual([ALL, ALL, ALL]);
+
+    await eve.done(eve.rotate({ finish: true }));
+    const withNewCa = [old, between].map((files) => ({ ...files, ca: newest.ca }));
+    expect(await admissions(stage, ...withNewCa, newest)).toEqual([NONE, NONE, ALL]);
+    expect(await stage.get(1, 'a')).toBe('new');
+    expect(await eve.view()).toMatchObject({ keys: { authorityKey: 'onlyHere', replacement: null }, unfinished: [] });
+    const { authority } = await eve.calls.clusters.exportKeys({ clusterId, passphrase });
+    expect((await eve.view()).keys?.authorityKey).toBe('onlyHere');
+    await eve.calls.clusters.noteKeysSaved({ clusterId, authority });
+    expect((await eve.view()).keys?.authorityKey).toBe('copied');
+    expect(await eve.plan()).toMatchObject({ changes: 0, warnings: [] });
+  });
+
+  story('keeps the clients that have moved in the pause, if the next console has the old key', async (ann, stage) => {
+    const { sealed } = await ann.calls.clusters.exportKeys({ clusterId: ann.clusterId, passphrase });
+    await ann.done(ann.rotate(HOLD));
+    const moved = await stage.clientFiles(ann);
+    const { next: bob } = await loseConsole(ann, stage);
+    await bob.calls.clusters.importKeys({ sealed, passphrase });
+    expect(await bob.failure(bob.rotate({ finish: true }))).toMatchObject({
+      kind: 'rotationUnderWay',
+      remedies: [{ kind: 'replaceLostAuthority' }],
+    });
+    await bob.done(bob.rotate(WITHOUT_KEY));
+    expect(await admissions(stage, moved, await stage.clientFiles(bob))).toEqual([ALL, ALL]);
+  });
+});

@@ -1,0 +1,183 @@
+import { join } from 'node:path';
+import { describe, expect } from 'vitest';
+import { consentToRestarts } from '../../../../../electron/contract/consent.ts';
+import type { SettingsChange } from '../../../../../electron/contract/settings.ts';
+import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
+import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
+
+async function replacement(ann: Desk, from: number, to: number) {
+  const { nodeId } = await ann.nodeOn(from);
+  const usual = { peerPort: null, clientPort: null, dataFolder: null };
+  return { kind: 'replace', clusterId: ann.clusterId, nodeId, hostId: ann.hostId(to), ...usual } as const;
+}
+
+const configure = ({ calls, clusterId }: Desk, settings: SettingsChange) =>
+  calls.clusters.configure({ clusterId, heartbeatMs: 500, electionTimeoutMs: 1500, settings });
+
+describe('what is unfinished', () => {
+  story('is continued as the replacement that it was, without the steps that are done', async (ann) => {
+    const change = await replacement(ann, 2, 4);
+    await ann.killedAt('Catch up', ann.changeMembers(change, 'node-2'));
+    expect((await ann.view()).change?.remedies).toMatchObject([
+      { kind: 'replaceNode', node: 'node-2', host: 'host-4' },
+      { kind: 'abandonChange' },
+    ]);
+    expect((await ann.calls.clusters.previewMembers(change)).runs).not.toContainEqual(saying('as a learner'));
+    await ann.done(ann.changeMembers(change, 'node-2'));
+    expect((await ann.whole()).quorum.voters).toBe(3);
+  });
+
+  story('does not preview the installation of a learner that has not started', async (ann) => {
+    const change = await replacement(ann, 2, 4);
+    await ann.killedAt('Take in as a learner', ann.changeMembers(change, 'node-2'));
+    await ann.view(({ nodes }) => nodes.some(({ name, service }) => name === 'node-4' && service?.state === 'stopped'));
+    const { runs } = await ann.calls.clusters.previewMembers(change);
+    expect(runs).toContainEqual(saying('start the new node'));
+    expect(runs).not.toContainEqual(saying('put runtime'));
+    await ann.done(ann.changeMembers(change, 'node-2'));
+    await ann.whole();
+  });
+
+  story('includes a rolling restart that was killed, which goes on with the other nodes', async (ann, stage) => {
+    const pids = () => stage.nodes.running().map(({ pid }) => pid);
+    const before = pids();
+    await ann.killedAt('Catch up', ann.restart());
+    const restarted = pids().filter((pid) => !before.includes(pid));
+    expect(restarted).toHaveLength(1);
+    const { change } = await ann.view(({ quorum }) => quorum.working === 3);
+    expect(change?.remedies).toMatchObject([{ kind: 'restartCluster' }, { kind: 'abandonChange' }]);
+    const { runs } = await ann.calls.plans.steps({ kind: 'restart', clusterId: ann.clusterId });
+    expect(runs.at(-1)).toMatch(/^restart node-\d and node-\d one after/);
+    expect((await ann.done(ann.restart())).outcome).toMatch(/It skipped node-\d, which/);
+    expect(pids().filter((pid) => [...before, ...restarted].includes(pid))).toEqual(restarted);
+    await ann.whole();
+  });
+
+  story('does not advise a rolling restart that new settings would refuse', async (ann) => {
+    await ann.killedAt('Catch up', ann.restart());
+    await configure(ann, { maxTxnOps: 300 });
+    const { change } = await ann.view(({ quorum }) => quorum.working === 3);
+    expect(change?.remedies).toMatchObject([{ kind: 'applyPlan' }, { kind: 'abandonChange' }]);
+    await ann.done(ann.apply());
+    expect((await ann.whole()).unfinished).toEqual([]);
+  });
+
+  story('is not a destruction that still runs', async (ann) => {
+    const { clusterId, calls } = ann;
+    const begun = ann.destroy();
+    await ann.view(({ lifecycle }) => lifecycle === 'destroying');
+    const { refusals } = await calls.plans.steps({ kind: 'restart', clusterId });
+    expect(String(refusals)).not.toContain('Destroy it again');
+    await ann.done(begun);
+  });
+
+  story('forgets a rolling restart that is abandoned, or was refused', async (ann) => {
+    await ann.killedAt('Catch up', ann.restart());
+    expect((await ann.done(ann.abandon())).outcome).toContain('is given up');
+    await ann.whole();
+    await ann.done(ann.act('nodeStop', 3));
+    const preview = await ann.calls.plans.steps({ kind: 'restart', clusterId: ann.clusterId });
+    expect(preview.refusals).toEqual([saying('node-3 does not run')]);
+    expect((await ann.failure(ann.restart()))?.kind).toBe('pendingChanges');
+    expect((await ann.view()).unfinished).toEqual([]);
+  });
+
+  story('says how far an apply came, and not to continue it once it is abandoned', async (ann) => {
+    await configure(ann, { maxTxnOps: 300 });
+    await ann.killedAt('Catch up', ann.apply());
+    expect((await ann.view()).unfinished).toEqual([saying('last finished step was “Install the files”')]);
+    await ann.done(ann.abandon());
+    const { unfinished, remedies } = await ann.view();
+    expect(unfinished).toEqual(['The last change was abandoned. Apply the plan, which makes all hosts alike again.']);
+    expect(remedies).toMatchObject([{ kind: 'applyPlan' }]);
+    await ann.done(ann.apply());
+    await ann.whole();
+  });
+
+  story('is among the refusals of the previews of other changes', async (ann, stage) => {
+    const { clusterId, calls } = ann;
+    const source = { kind: 'backup', path: join(stage.folder, 'backup') } as const;
+    await ann.done(calls.backups.take({ clusterId, path: source.path, force: true, why: null }));
+    await ann.killedAt('Stop node', ann.restore(source));
+    const refused = { refusals: [saying('did not finish')] };
+    expect(await calls.plans.steps({ kind: 'restart', clusterId })).toMatchObject(refused);
+    expect(await calls.restores.preview({ clusterId, source, revisionBump: 2_000_000_000 })).toMatchObject({
+      ...refused,
+      failure: { kind: 'unfinishedChange' },
+    });
+    await expect(ann.apply()).rejects.toMatchObject({ data: { kind: 'unfinishedChange' } });
+  });
+
+  story('has not failed after a stop, and is mended as advised after a host was emptied', async (ann, stage) => {
+    await configure(ann, { maxTxnOps: 300 });
+    const begun = ann.apply();
+    await ann.reaches('Catch up', begun);
+    expect(await ann.calls.operations.stop(await begun)).toMatchObject({ state: 'unknown' });
+    expect((await ann.calls.clusters.shared({ clusterId: ann.clusterId })).record?.result).toBe('inProgress');
+    expect((await ann.calls.audit.list({ limit: 1 }))[0]?.result).toBe('unknown');
+    stage.empty(3);
+    await ann.reopen();
+    await ann.view(({ change, quorum }) => change?.remedies?.[0]?.kind === 'replaceNode' && quorum.working === 2);
+    await ann.done(ann.changeMembers(await replacement(ann, 3, 3), 'node-3'));
+    await ann.done(ann.apply());
+    await ann.whole();
+  });
+
+  story('starts all nodes again when a restore that was killed twice is abandoned', async (ann, stage) => {
+    const path = join(stage.folder, 'backup');
+    await ann.done(ann.calls.backups.take({ clusterId: ann.clusterId, path, force: true, why: null }));
+    for (let kills = 0; kills < 2; kills++) await ann.killedAt('Stop node', ann.restore({ kind: 'backup', path }));
+    await ann.done(ann.abandon());
+    expect((await ann.whole()).quorum.working).toBe(3);
+  });
+
+  story('leaves a remedy for an emptied host when a restore is abandoned', async (ann, stage) => {
+    const path = join(stage.folder, 'backup');
+    await ann.done(ann.calls.backups.take({ clusterId: ann.clusterId, path, force: true, why: null }));
+    stage.empty(3);
+    await ann.killedAt('Begin the generation', ann.restore({ kind: 'backup', path }));
+    await ann.done(ann.abandon());
+    await ann.view(({ wayOut, quorum }) => wayOut?.remedies?.[0]?.kind === 'replaceNode' && quorum.working === 2);
+    await ann.done(ann.changeMembers(await replacement(ann, 3, 3), 'node-3'));
+    await ann.whole();
+  });
+});
+
+describe('the quota', () => {
+  story('is raised with a host down only if the outage is accepted', async (ann, stage) => {
+    await configure(ann, { quotaBytes: 32 << 20 });
+    await ann.done(ann.apply());
+    stage.growStore(48 << 20);
+    stage.powerOff(3);
+    const view = await ann.view(({ quorum, health }) => quorum.working === 2 && health.level === 'bad');
+    await configure(ann, { quotaBytes: 64 << 20 });
+    const pids = () => stage.nodes.running().map(({ pid }) => pid);
+    const before = pids();
+    expect((await ann.failure(ann.apply()))?.message).toContain('not all nodes were restarted');
+    expect(pids()).toEqual(before);
+    const plan = await ann.plan();
+    expect(plan.warnings).toContainEqual(saying('each restart takes the quorum'));
+    await ann.ended(
+      ann.calls.clusters.apply({ name: view.name, plan: null, why: null, consent: consentToRestarts(view, plan) }),
+    );
+    await stage.put(1, 'again');
+  });
+
+  story('fails a restore that applies it, and also the way back', async (ann, stage) => {
+    const path = join(stage.folder, 'backup');
+    await ann.done(ann.calls.backups.take({ clusterId: ann.clusterId, path, force: true, why: null }));
+    await configure(ann, { quotaBytes: 8 << 20 });
+    expect((await ann.failure(ann.restore({ kind: 'backup', path })))?.kind).toBe('notServing');
+    expect((await ann.view()).lastApplied).toBeUndefined();
+    expect((await ann.calls.clusters.shared({ clusterId: ann.clusterId })).record?.result).toBe('failed');
+    expect((await ann.failure(ann.restore({ kind: 'setAside', generation: null })))?.kind).toBe('notServing');
+  });
+
+  story('fails an apply after which puts are refused', async (ann, stage) => {
+    await configure(ann, { quotaBytes: 32 << 20 });
+    const begun = ann.apply();
+    await ann.reaches('Lock', begun);
+    stage.growStore(48 << 20);
+    expect(await ann.failure(begun)).toMatchObject({ kind: 'notServing', nextStep: saying('Raise the quota') });
+  });
+});

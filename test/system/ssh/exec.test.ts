@@ -1,0 +1,269 @@
+/** Commands, channels and uploads, the same against OpenSSH's sshd and the embedded hosts, and with either transport. */
+import { randomBytes } from 'node:crypto';
+import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { scriptFromStdin, sh } from '../../../electron/engine/hosts/ssh/basics/shell-command.ts';
+import type { HostConnection } from '../../../electron/engine/hosts/ssh/connection.ts';
+import { SshPool } from '../../../electron/engine/hosts/ssh/pool.ts';
+import { type UploadRequest, upload } from '../../../electron/engine/hosts/ssh/upload.ts';
+import {
+  eventually,
+  hasSsh,
+  hasSshd,
+  SSHD,
+  type SshServer,
+  startEmbedded,
+  startOpenSsh,
+  withSystemSsh,
+} from '../../fixtures/ssh/places.ts';
+
+const servers = [
+  { name: 'the embedded hosts', start: startEmbedded, here: true },
+  { name: "OpenSSH's sshd", start: startOpenSsh, here: hasSshd },
+  {
+    name: "OpenSSH's sshd, with the system's ssh",
+    start: async () => withSystemSsh(await startOpenSsh()),
+    here: hasSshd && hasSsh,
+  },
+];
+
+it.for(hasSshd ? [] : [`skipped: no ${SSHD} here to test against`])('%s', (_reason, { skip }) => skip());
+
+describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
+  let place: SshServer;
+  let connection: HostConnection;
+  const pool = new SshPool({ knownHostsPaths: [] });
+  beforeAll(async () => {
+    place = await start();
+    connection = await pool.connection(place.target);
+  });
+  afterAll(async () => {
+    pool.close();
+    await place.stop();
+  });
+
+  it('gives output, errors and exit codes apart', async () => {
+    const result = await connection.exec(sh`echo out; echo err >&2; exit 3`, { expectedExitCodes: [0, 3] });
+    expect(result).toEqual({ exitCode: 3, stdout: 'out\n', stderr: 'err\n' });
+  });
+
+  it('throws for an exit code that was not expected, with everything an operator needs', async () => {
+    const running = connection.exec(sh`echo ${'no such thing'} >&2; exit 7`);
+    await expect(running).rejects.toMatchObject({
+      kind: 'commandFailed',
+      exitCode: 7,
+      stderr: 'no such thing\n',
+      command: "echo 'no such thing' >&2; exit 7",
+      host: connection.label,
+      nextStep: expect.stringMatching(/\.$/) as string,
+    });
+  });
+
+  it('tells a signal from an exit code', async () => {
+    await expect(connection.exec(sh`kill -KILL $$`)).rejects.toMatchObject({ kind: 'commandFailed', exitCode: null });
+  });
+
+  it('sends stdin and closes it', async () => {
+    const sent = randomBytes(3_000_000).toString('hex');
+    const { stdout } = await connection.exec(sh`cat`, { stdin: sent, maxOutputBytes: 8 << 20 });
+    expect(stdout === sent).toBe(true);
+  });
+
+  it('takes large stdout and stderr at the same time without losing a byte', async () => {
+    const command = sh`(yes out | head -c 9000000) & yes err | head -c 9000000 >&2; wait`;
+    const { stdout, stderr } = await connection.exec(command, { maxOutputBytes: 10_000_000 });
+    expect([stdout.length, stderr.length]).toEqual([9_000_000, 9_000_000]);
+    expect([stdout.replaceAll('out\n', ''), stderr.replaceAll('err\n', '')]).toEqual(['', '']);
+  });
+
+  it('refuses endless output', async () => {
+    await expect(connection.exec(sh`yes`, { maxOutputBytes: 1000 })).rejects.toMatchObject({ kind: 'outputTooLarge' });
+  });
+
+  it('says that the outcome is unknown when the time is up, and goes on working', async () => {
+    await expect(connection.exec(sh`sleep 15`, { timeoutMs: 400 })).rejects.toMatchObject({ kind: 'outcomeUnknown' });
+    expect((await connection.exec(sh`echo still`)).stdout).toBe('still\n');
+  });
+
+  it('waits for a script as long as it prints or computes, and gives up one that does neither', async () => {
+    const run = (stdin: string) => connection.exec(scriptFromStdin, { stdin, patienceMs: 4000 });
+    const ends = await Promise.allSettled([
+      run('for line in 1 2 3 4 5; do sleep 1; echo $line; done'),
+      run('(timeout 5 sha256sum /dev/zero; echo hashed) | cat'),
+      run('sleep 50'),
+    ]);
+    expect(ends).toMatchObject([
+      { value: { stdout: '1\n2\n3\n4\n5\n' } },
+      { value: { stdout: 'hashed\n' } },
+      { reason: { kind: 'outcomeUnknown', problem: 'the command printed nothing and was not seen to work for 4 s' } },
+    ]);
+  });
+
+  it('stops waiting when the caller does', async () => {
+    const controller = new AbortController();
+    const running = connection.exec(sh`sleep 15`, { signal: controller.signal });
+    controller.abort();
+    await expect(running).rejects.toMatchObject({ kind: 'aborted' });
+  });
+
+  it('runs 100 commands at once', async () => {
+    const numbers = Array.from({ length: 100 }, (_, number) => number);
+    const results = await Promise.all(
+      numbers.map((number) => connection.exec(sh`echo ${number}`, { timeoutMs: 110_000 })),
+    );
+    expect(results.map(({ stdout }) => Number(stdout))).toEqual(numbers);
+  }, 120_000);
+
+  it('keeps a long-lived channel both ways until it ends', async () => {
+    const channel = await connection.channel(sh`while read -r line; do echo "got $line"; done; exit 5`);
+    const lines: string[] = [];
+    channel.stdout.setEncoding('utf8').on('data', (text: string) => lines.push(text));
+    channel.stderr.resume();
+    channel.stdin.write('one\n');
+    await eventually('the line comes back', () => lines.join('') === 'got one\n');
+    channel.stdin.end();
+    expect(await channel.exited).toEqual({ exitCode: 5, signal: null, error: null });
+  });
+
+  describe('upload', () => {
+    const content = randomBytes(12_000_000);
+    const request = (name: string, bytes: Buffer = content): UploadRequest => {
+      const localPath = join(place.folder, `source-${name}-${bytes === content ? 'usual' : 'own'}`);
+      if (!existsSync(localPath)) writeFileSync(localPath, bytes);
+      return { localPath, remotePath: join(place.folder, 'up', name, 'file'), mode: 0o750 };
+    };
+
+    it('puts a file in place with its mode, and the second time does nothing', async () => {
+      const first = await upload(connection, request('plain'));
+      expect(first).toMatchObject({ outcome: 'uploaded', totalBytes: content.length, resumedFromBytes: 0 });
+      const path = request('plain').remotePath;
+      expect(readFileSync(path).equals(content)).toBe(true);
+      expect(statSync(path).mode & 0o777).toBe(0o750);
+      expect(existsSync(`${path}.part`)).toBe(false);
+      const { dev, ino, size } = statSync(path);
+      expect(first.identity).toMatch(new RegExp(`^${dev}:${ino}:${size}:.* \\+0000$`));
+      expect(await upload(connection, request('plain'))).toMatchObject({ outcome: 'unchanged' });
+    });
+
+    it('replaces another file of the same size', async () => {
+      await upload(connection, request('other', Buffer.alloc(content.length)));
+      expect(await upload(connection, request('other'))).toMatchObject({ outcome: 'uploaded' });
+      expect(readFileSync(request('other').remotePath).equals(content)).toBe(true);
+    });
+
+    it('takes an empty file', async () => {
+      await upload(connection, request('empty', Buffer.alloc(0)));
+      expect(statSync(request('empty').remotePath).size).toBe(0);
+    });
+
+    it('goes on where an interrupted one stopped', async () => {
+      const other = new SshPool({ knownHostsPaths: [] });
+      const doomed = await other.connection(place.target);
+      const cut = upload(doomed, {
+        ...request('resumed'),
+        onProgress: ({ sentBytes }) => sentBytes > 6_000_000 && other.close(),
+      });
+      await expect(cut).rejects.toMatchObject({ kind: 'outcomeUnknown' });
+      const part = `${request('resumed').remotePath}.part`;
+      const writers = sh`find /proc/[0-9]*/fd/1 -lname ${part} 2>/dev/null || true`;
+      await eventually(
+        'the part is no longer written',
+        async () => existsSync(part) && statSync(part).size > 0 && (await connection.exec(writers)).stdout === '',
+      );
+      const before = statSync(part).size;
+      const progress: number[] = [];
+      const resumed = await upload(connection, {
+        ...request('resumed'),
+        onProgress: ({ sentBytes }) => progress.push(sentBytes),
+      });
+      expect(resumed).toMatchObject({ outcome: 'uploaded', resumedFromBytes: before });
+      expect([progress[0], progress.at(-1)]).toEqual([before, content.length]);
+      expect(readFileSync(request('resumed').remotePath).equals(content)).toBe(true);
+    });
+
+    it('goes on where an interrupted one stopped that was compressed', async () => {
+      // Shrinks only by half, so that the rest cannot be under way when the connection is cut.
+      const text = Buffer.from(content.toString('hex'));
+      const order: UploadRequest = { ...request('shortened', text), compress: true };
+      const other = new SshPool({ knownHostsPaths: [] });
+      const doomed = await other.connection(place.target);
+      const cut = upload(doomed, { ...order, onProgress: ({ sentBytes }) => sentBytes > 6_000_000 && other.close() });
+      await expect(cut).rejects.toMatchObject({ kind: 'outcomeUnknown' });
+      expect(await upload(connection, order)).toMatchObject({ outcome: 'uploaded' });
+      expect(readFileSync(order.remotePath).equals(text)).toBe(true);
+    });
+
+    it.each(['before', 'while'])('keeps the file whole if an earlier receiver finishes %s it sends', async (when) => {
+      const order = request(`overtaken-${when}`);
+      const part = `${order.remotePath}.part`;
+      await connection.exec(sh`mkdir -p ${join(part, '..')}`);
+      writeFileSync(part, content.subarray(0, 1000));
+      const finishEarlier = ({ sentBytes }: { sentBytes: number }) => {
+        if (existsSync(order.remotePath) || (when === 'while' && sentBytes < 9_000_000)) return;
+        writeFileSync(part, content, { flag: 'r+' });
+        renameSync(part, order.remotePath);
+      };
+      expect(await upload(connection, { ...order, onProgress: finishEarlier })).toMatchObject({
+        resumedFromBytes: 1000,
+      });
+      expect(readFileSync(order.remotePath).equals(content)).toBe(true);
+      expect(existsSync(part)).toBe(false);
+    });
+
+    it('copies what the host has elsewhere, and sends it where that is another file', async () => {
+      const alsoAt = join(place.folder, 'up/elsewhere');
+      for (const [there, resumedFromBytes] of [
+        [content, content.length],
+        [Buffer.alloc(content.length), 0],
+      ] as const) {
+        writeFileSync(alsoAt, there);
+        const order = { ...request(`from-${resumedFromBytes}`), alsoAt };
+        expect(await upload(connection, order)).toMatchObject({ outcome: 'uploaded', resumedFromBytes });
+        expect(readFileSync(order.remotePath).equals(content)).toBe(true);
+      }
+    });
+
+    it('throws a corrupted part away and sends everything', async () => {
+      const { remotePath } = request('corrupted');
+      await connection.exec(sh`mkdir -p ${join(remotePath, '..')}`);
+      writeFileSync(`${remotePath}.part`, randomBytes(1000));
+      expect(await upload(connection, request('corrupted'))).toMatchObject({
+        outcome: 'uploaded',
+        resumedFromBytes: 0,
+      });
+      expect(readFileSync(remotePath).equals(content)).toBe(true);
+    });
+
+    it('puts nothing in place whose digest is wrong', async () => {
+      const wrong = upload(connection, { ...request('wrong'), sha256: '0'.repeat(64) });
+      await expect(wrong).rejects.toMatchObject({ kind: 'uploadCorrupted' });
+      const { remotePath } = request('wrong');
+      expect([existsSync(remotePath), existsSync(`${remotePath}.part`)]).toEqual([false, false]);
+    });
+
+    it('says so when the disk of the host is full, and removes the part', async ({ skip }) => {
+      const disk = join(place.folder, 'disk');
+      const mount = sh`mkdir -p ${disk} && mount -t tmpfs -o size=1m tmpfs ${disk}`;
+      const mounted = await connection.exec(mount, { expectedExitCodes: [0, 1, 32] });
+      if (mounted.exitCode !== 0) return skip('skipped: no right to mount a small disk to fill');
+      try {
+        const remotePath = join(disk, 'file');
+        await expect(upload(connection, { ...request('full'), remotePath })).rejects.toMatchObject({
+          kind: 'diskFull',
+        });
+        expect(existsSync(`${remotePath}.part`)).toBe(false);
+      } finally {
+        await connection.exec(sh`umount ${disk}`);
+      }
+    });
+
+    it('names a local file that is not there', async () => {
+      const missing = upload(connection, {
+        ...request('missing'),
+        localPath: join(place.folder, 'nowhere'),
+      });
+      await expect(missing).rejects.toMatchObject({ kind: 'localFile' });
+    });
+  });
+});
