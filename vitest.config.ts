@@ -22,7 +22,7 @@ export default defineConfig({
     setupFiles: ['./test/run/equal-bytes.ts'],
     // Workers and the programs that tests start keep their compiled code there.
     env: { NODE_COMPILE_CACHE: join(import.meta.dirname, 'node_modules/.cache/compiled') },
-    sequence: { sequencer: FileOrder },
+    sequence: { sequencer: FileOrder, setupFiles: 'list' },
     projects: [
       { extends: true, test: { ...unit, ...native, name: 'unit', include: testFiles.unit ?? [], isolate: false } },
       { extends: true, test: { ...unit, name: 'unit-app', include: testFiles['unit-app'] ?? [], isolate: false } },
@@ -37,7 +37,7 @@ export default defineConfig({
           ...native,
           name: 'main-job',
           include: testFiles['main-job'] ?? [],
-          setupFiles: ['./test/run/own-processes.ts'],
+          setupFiles: ['./test/run/own-processes.ts', './test/run/costs/meter-tree.ts'],
           // grpc-js gives TLS an IP address as the server's name.
           execArgv: ['--disable-warning=DEP0123'],
           sequence: { groupOrder: 1 },
@@ -50,7 +50,7 @@ export default defineConfig({
           name: 'system',
           include: testFiles.system ?? [],
           globalSetup: ['./test/run/build-once.ts', './test/run/turns.ts'],
-          setupFiles: ['./test/run/own-processes.ts', './test/run/take-turn.ts'],
+          setupFiles: ['./test/run/own-processes.ts', './test/run/take-turn.ts', './test/run/costs/meter-tree.ts'],
           env: { SYNOD_TEST_COMMAND: lightCommand },
           sequence: { groupOrder: 2 },
           maxWorkers: CORES + 1,

@@ -9,7 +9,12 @@ import { root } from '../fixtures/built.ts';
 import { testFiles } from './groups.ts';
 import { BUILD, isLinux, runScript, say, testRun, VITEST } from './test-run.ts';
 
-const ALL_BUT_SYSTEM = ['--project=!system', '--reporter=minimal', '--reporter=./test/run/count-reporter.ts'];
+const ALL_BUT_SYSTEM = [
+  '--project=!system',
+  '--reporter=minimal',
+  '--reporter=./test/run/costs/reporter.ts',
+  '--reporter=./test/run/count-reporter.ts',
+];
 const PERSONAL_VARIABLES = /^(XDG_\w+|SSH_\w+|SYNOD_STATE|(WAYLAND_)?DISPLAY|DBUS_\w+|\w+_proxy)$/i;
 
 /** The tests then cannot read or change the user's own settings, keys and clusters. */

@@ -1,4 +1,4 @@
-/** Before a test file that starts no process. */
+/** Before a unit test file: measures only its worker. */
 import { meterFile } from './meter.ts';
 
 meterFile(() => {

@@ -1,12 +1,12 @@
-/** Closes a run with the test files that cost the most, and keeps each file's latest figures in a table. */
+/** Closes a run with the cost of each group of tests, and keeps each file's latest figures in a table. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Reporter, TestModule } from 'vitest/node';
 import { root } from '../../fixtures/built.ts';
+import { groupOf } from '../groups.ts';
 import type { Cost } from './meter.ts';
 
 const TABLE = 'node_modules/.cache/test-costs.tsv';
-const SHOWN = 12;
 
 type Row = readonly [file: string, cost: Cost];
 
@@ -17,13 +17,18 @@ export default class CostReporter implements Reporter {
       return cost === undefined ? [] : [[module.relativeModuleId, cost]];
     });
     if (rows.length === 0) return;
-    const sumOf = (key: keyof Cost) => rows.reduce((sum, [, cost]) => sum + cost[key], 0);
-    const all: Row = [`all, see ${TABLE}`, { cpuSeconds: sumOf('cpuSeconds'), wallSeconds: sumOf('wallSeconds') }];
-    process.stdout.write(`\n${tableOf([...costliestFirst(rows).slice(0, SHOWN), all])}`);
+    const groups = [...Map.groupBy(rows, ([file]) => groupOf(file))].map(([group, own]): Row => [group, totalOf(own)]);
+    const all: Row = [`all; ${TABLE} has each file`, totalOf(rows)];
+    process.stdout.write(`\n${tableOf([...costliestFirst(groups), all])}`);
     const path = join(root, TABLE);
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, tableOf(costliestFirst([...new Map([...readTable(path), ...rows])])));
   }
+}
+
+function totalOf(rows: readonly Row[]): Cost {
+  const sumOf = (key: keyof Cost) => rows.reduce((sum, [, cost]) => sum + cost[key], 0);
+  return { cpuSeconds: sumOf('cpuSeconds'), wallSeconds: sumOf('wallSeconds') };
 }
 
 function costliestFirst(rows: readonly Row[]): Row[] {
@@ -32,7 +37,7 @@ function costliestFirst(rows: readonly Row[]): Row[] {
 
 function tableOf(rows: readonly Row[]): string {
   const lines = rows.map(([file, cost]) => `${cost.cpuSeconds.toFixed(2)}\t${cost.wallSeconds.toFixed(2)}\t${file}\n`);
-  return `CPU s\twall s\tfile\n${lines.join('')}`;
+  return `CPU s\twall s\ttests\n${lines.join('')}`;
 }
 
 /** Without the files that no longer exist. */
