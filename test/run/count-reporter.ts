@@ -1,12 +1,12 @@
 /**
  * Prints the cause of a failure at once, because a run may go on for half an hour, and a line for each part that has ended.
  * Closes the run with what was skipped and why, and one line that tools can read: `N passed, N failed, N skipped`. A skip
- * counts as a failure unless run/skips.ts allows it.
+ * counts as a failure unless SYNOD_ALLOW_SKIPS is set.
  */
 import { dirname } from 'node:path/posix';
 import type { Reporter, TestCase, TestModule, TestSpecification, TestSuite, Vitest } from 'vitest/node';
 import { filesThatNeedLinux } from './groups.ts';
-import { ALLOW_SKIPS, isAllowedSkip } from './skips.ts';
+import { ALLOW_SKIPS } from './skips.ts';
 
 const SKIP_ADVICE = `A skipped test fails the run. Run "npm run test:setup" and the tests as root, or accept skips with ${ALLOW_SKIPS}=1.`;
 
@@ -48,9 +48,9 @@ export default class CountReporter implements Reporter {
     const allowsAll = process.env[ALLOW_SKIPS] === '1';
     // After a failed hook, its tests are skipped.
     const reasons = this.#namePattern ? [] : modules.filter((module) => module.ok()).flatMap(reasonsIn);
-    const refused = reasons.filter((reason) => !allowsAll && !isAllowedSkip(reason));
+    const refused = allowsAll ? [] : reasons;
     for (const [reason, { length }] of Map.groupBy(reasons, String))
-      say(`${refused.includes(reason) ? 'FAIL ' : ''}skipped ${length}: ${reason}`);
+      say(`${allowsAll ? '' : 'FAIL '}skipped ${length}: ${reason}`);
     for (const [folder, files] of Map.groupBy(filesThatNeedLinux, (file) => dirname(file).split('/', 2).join('/')))
       say(`skipped in ${folder}, for want of Linux: ${files.length} of its test files`);
     if (refused.length > 0) {
@@ -69,11 +69,11 @@ export default class CountReporter implements Reporter {
   }
 }
 
-/** The reason of each skipped test. One that gives none shares that of its file, unless that would excuse it. */
+/** The reason of each skipped test. One that gives none shares that of its file. */
 function reasonsIn(module: TestModule): string[] {
   const skipped = testsIn([module], 'skipped');
   const told = skipped.map(reasonOf);
-  const ofFile = told.find((reason) => reason !== null && !isAllowedSkip(reason));
+  const ofFile = told.find((reason) => reason !== null);
   return told.map((reason) => reason ?? ofFile ?? `${module.relativeModuleId}, ${skipped[0]?.name}`);
 }
 

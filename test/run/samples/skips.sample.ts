@@ -1,5 +1,3 @@
 import { test } from 'vitest';
-import { allowedSkips } from '../skips.ts';
 
-test('has a listed reason', ({ skip }) => skip(allowedSkips.otherChromium));
-test('has another reason', ({ skip }) => skip('a program is missing'));
+test('needs a program', ({ skip }) => skip('a program is missing'));

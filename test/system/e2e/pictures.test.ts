@@ -3,7 +3,7 @@
  *
  *     SYNOD_PICTURES=rewrite npm test -- test/system/e2e/pictures.test.ts
  *
- * and review the pictures as part of the change. Another Chromium may draw letters differently, so there a difference only skips the test.
+ * and review the pictures as part of the change. Another Chromium may draw letters differently: then take them again on an unchanged tree first.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,7 +14,6 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterTabs, hostTabs } from '../../../app/route/route.ts';
 import { root } from '../../fixtures/cli/synod.ts';
 import { serveFakeEngine } from '../../fixtures/fake-engine/serve.ts';
-import { allowedSkips } from '../../run/skips.ts';
 import { hasChromium, launchBrowser, openConsole } from '../../fixtures/e2e/browser.ts';
 
 const app = join(root, 'dist/app');
@@ -75,7 +74,7 @@ describe.skipIf(!hasChromium || !existsSync(join(app, 'index.html')))('each scre
     await engine?.close();
   });
 
-  it.for([...looks, ...others])('looks as before, $colorScheme at $width', async ({ colorScheme, width }, { skip }) => {
+  it.for([...looks, ...others])('looks as before, $colorScheme at $width', async ({ colorScheme, width }) => {
     const version = readFileSync(madeBy, 'utf8').trim();
     const look = { colorScheme, width, height: 900, timezoneId: 'UTC', stillAtUnixMs: AT };
     const { page, context } = await openConsole(browser, engine.url, look);
@@ -89,8 +88,12 @@ describe.skipIf(!hasChromium || !existsSync(join(app, 'index.html')))('each scre
       const name = `${screen.replace(/\/[ch]-\w+\//, '-').replace(/\?.*/, '-period')}-${colorScheme}-${width}.png`;
       await expectSame(page, name).catch(async (error: unknown) => {
         await context.close();
-        skip(browser.version() !== version, allowedSkips.otherChromium);
-        throw error;
+        if (browser.version() === version) throw error;
+        throw new Error(
+          `${name} differs. It was taken with Chromium ${version}, and this is ${browser.version()}. ` +
+            'To rule out the browser, run this test on an unchanged tree with SYNOD_PICTURES=rewrite, and review the pictures.',
+          { cause: error },
+        );
       });
     }
     await context.close();

@@ -9,7 +9,7 @@ import { DemoCluster } from '../../../electron/cli/demo/endpoints.ts';
 import { pause, Writer } from '../../../electron/cli/demo/writer.ts';
 import type { ClusterView, Link } from '../../../electron/contract/model.ts';
 import { between, majoritiesRing } from '../../../electron/contract/partitions.ts';
-import { allowedSkips } from '../../run/skips.ts';
+import { slowTimeouts } from '../../fixtures/light.ts';
 import {
   buildResources,
   cleanUp,
@@ -23,8 +23,6 @@ import {
 const five = [1, 2, 3, 4, 5];
 /** Older than all that the engine goes by: samples come once a second, and are good for three. */
 const STEADY_MS = 4000;
-/** Shorter than it takes to elect a leader. */
-const PAUSE_MS = 300;
 const LOOKS = 20;
 const PATIENCE_MS = 60_000;
 
@@ -42,7 +40,7 @@ describe('a cluster that serves in a partial partition', { timeout: 180_000 }, (
 
   beforeAll(async () => {
     const build = join(stateDir, 'build');
-    under = await startEngine(stateDir, withSmallRuntime(await buildResources(build), build));
+    under = await startEngine(stateDir, withSmallRuntime(await buildResources(build), build), slowTimeouts);
     await succeeded(under.client, (await under.client.lab.tryIt({ nodes: 5 })).operationId);
     clients = await DemoCluster.connect(under.client);
     writer = new Writer(
@@ -60,8 +58,8 @@ describe('a cluster that serves in a partial partition', { timeout: 180_000 }, (
 
   const cluster = async (): Promise<ClusterView> => (await under.client.fleet.get()).clusters[0] as ClusterView;
 
-  it.for(Object.entries(partitions))('%s', async ([, linksAround], { skip }) => {
-    const { clusterId, leader } = await until('all five follow one leader', async () => {
+  it.for(Object.entries(partitions))('%s', async ([, linksAround]) => {
+    const { clusterId, leader, electionTimeoutMs } = await until('all five follow one leader', async () => {
       const view = await cluster();
       return view.leader?.believedBy === 5 && view;
     });
@@ -74,11 +72,12 @@ describe('a cluster that serves in a partial partition', { timeout: 180_000 }, (
       await pause(200);
       const { health, leader } = await cluster();
       const now = performance.now();
-      if (now - cutAtMs < STEADY_MS || writer.longestGapMs(now - STEADY_MS) > PAUSE_MS) continue;
+      // After a longer pause there may have been an election, and the status may rightly report it.
+      if (now - cutAtMs < STEADY_MS || writer.longestGapMs(now - STEADY_MS) > electionTimeoutMs) continue;
       said.push(`${leader === null ? 'nobody leads' : 'led'}, ${health.level}: ${health.headline.split(',')[0]}`);
     }
     await succeeded(under.client, (await under.client.actions.run({ kind: 'healAll', clusterId })).operationId);
-    if (said.length === 0) skip(allowedSkips.constantElections);
+    expect(said, 'statuses that were read while writes were flowing').toHaveLength(LOOKS);
     expect(new Set(said)).toEqual(new Set(['led, warn: Ready for writes']));
   });
 });

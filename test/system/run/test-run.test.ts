@@ -52,9 +52,9 @@ it('leaves nothing after it was killed', async () => {
 });
 
 it.for([
-  { allowSkips: undefined, code: 1, count: '0 passed, 1 failed, 1 skipped' },
-  { allowSkips: '1', code: 0, count: '0 passed, 0 failed, 2 skipped' },
-] as const)('ends with $code for a skip that is not listed', async ({ allowSkips, code, count }) => {
+  { allowSkips: undefined, code: 1, count: '0 passed, 1 failed, 0 skipped' },
+  { allowSkips: '1', code: 0, count: '0 passed, 0 failed, 1 skipped' },
+] as const)('ends with $code for a skip', async ({ allowSkips, code, count }) => {
   const { run, exitCode } = startRun(['skips'], allowSkips);
   const printed = await text(run.stdout);
   expect(printed).toContain('skipped 1: a program is missing');
