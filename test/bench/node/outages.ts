@@ -14,9 +14,8 @@ const BEFORE_MS = 1000;
 /** So many acknowledged after the event, and it is over. */
 const STEADY_PUTS = 300;
 const DEADLINE_MS = 30_000;
+const MAX_TRANSFER_ATTEMPTS = 6;
 const workload = { kind: 'put', valueBytes: 256, keys: 10_000 } as const;
-
-type Event = (cluster: BenchCluster, leader: BenchNode) => Promise<void>;
 
 /** Turn about, `times` times each. */
 export async function measureFailover(bench: Bench, times: number): Promise<Sample[]> {
@@ -43,26 +42,45 @@ export async function measureFailover(bench: Bench, times: number): Promise<Samp
 /** Turn about, `times` times each; the cluster is otherwise idle. */
 export async function measureTransfer(bench: Bench, times: number): Promise<Sample[]> {
   const samples: Sample[] = [];
-  const move: Event = async (cluster, leader) => {
-    const target = cluster.nodes.find((node) => node !== leader) as BenchNode;
-    await cluster.transfer(leader, target);
-  };
   for (let time = 0; time < times; time++)
     for (const cluster of bench.clusters) {
       const leader = await leaderOf(cluster);
+      const target = cluster.nodes.find((node) => node !== leader) as BenchNode;
       let tookMs = 0;
+      let attempts = 0;
       const gapMs = await longestGap(bench, cluster.nodes, async () => {
         const startedMs = performance.now();
-        await move(cluster, leader);
+        attempts = await moveLeadership(cluster, { from: leader, to: target });
         tookMs = performance.now() - startedMs;
       });
       const scenario = 'transfer of leadership';
       samples.push({ scenario, figure: 'no writes for ms', cluster: cluster.name, value: gapMs });
       samples.push({ scenario, figure: 'answered after ms', cluster: cluster.name, value: tookMs });
+      samples.push({ scenario, figure: 'attempts', cluster: cluster.name, value: attempts });
       bench.progress(`transfer: ${cluster.name}: ${gapMs.toFixed(1)} ms`);
       await leaderOf(cluster, DEADLINE_MS);
     }
   return samples;
+}
+
+/**
+ * A leader gives a transfer up after one election timeout, and an election may replace it first. So this reads the leader
+ * back after a failure and asks again, as `synod failover` does. Returns the number of attempts.
+ */
+export async function moveLeadership(
+  cluster: BenchCluster,
+  { from, to }: { from: BenchNode; to: BenchNode },
+): Promise<number> {
+  for (let attempt = 1, leader = from; ; attempt++) {
+    try {
+      await cluster.transfer(leader, to);
+      return attempt;
+    } catch (error) {
+      leader = await leaderOf(cluster, DEADLINE_MS);
+      if (leader === to) return attempt;
+      if (attempt === MAX_TRANSFER_ATTEMPTS) throw error;
+    }
+  }
 }
 
 /** Waits until `node` has applied what the others had applied when this was called. Resolves with that slot. */

@@ -1,7 +1,9 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
+import { type BenchNode, leaderOf, startSynodCluster } from '../../../bench/node/clusters.ts';
+import { moveLeadership } from '../../../bench/node/outages.ts';
 
 const main = join(import.meta.dirname, '../../../bench/main.ts');
 
@@ -37,4 +39,16 @@ it('measures real nodes from end to end', { timeout: 120_000 }, async () => {
 it('says what it does not understand', async () => {
   const run = promisify(execFile)(process.execPath, [main, 'node', '--only', 'everything']);
   await expect(run).rejects.toThrow('--only everything: the parts are puts');
+});
+
+it('moves leadership to a node that stalls until the leader has given the transfer up', async () => {
+  const cluster = await startSynodCluster();
+  onTestFinished(() => cluster.close());
+  const from = await leaderOf(cluster);
+  const to = cluster.nodes.find((node) => node !== from) as BenchNode;
+  const pid = await to.pid();
+  process.kill(pid, 'SIGSTOP');
+  const transfer = (leader: BenchNode) => cluster.transfer(leader, to).finally(() => process.kill(pid, 'SIGCONT'));
+  await moveLeadership({ ...cluster, transfer }, { from, to });
+  expect(await leaderOf(cluster)).toBe(to);
 });
