@@ -1,5 +1,6 @@
 /** What the steps of all changes of members share. */
 
+import { DEFAULT_TIMEOUTS, EtcdClient } from '../../hosts/etcd/client.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { counted } from '../../state/failures/pure/wording.ts';
 import { loggedOf, type StoredCluster, type StoredHost, type StoredMember } from '../../state/store/records.ts';
@@ -42,7 +43,8 @@ export function checkServing(including?: () => Pick<StoredMember, 'memberSlot'>)
     risk: 'none',
     says: 'check that a leader has a quorum, and that every working node reads a test write',
     rows: [QUORUM, WRITE_AND_READ],
-    async run({ parts, cluster, run }) {
+    async run(work) {
+      const { parts, cluster, run } = work;
       const { clusterId } = cluster;
       const wanted = including === undefined ? { clusterId } : { clusterId, including: including() };
       await run.step(QUORUM, (report) => waitForQuorum(parts.nodes, { ...wanted, report }, run.signal));
@@ -51,10 +53,29 @@ export function checkServing(including?: () => Pick<StoredMember, 'memberSlot'>)
         const members = parts.store
           .listMembers(clusterId)
           .filter(({ memberSlot }) => status.working.includes(memberSlot));
-        return verifyServing(await parts.ways.toPorts(cluster, members), status, run.signal);
+        const listening = await Promise.all(members.map((member) => atPresentAddress(work, member)));
+        return verifyServing(await parts.ways.toPorts(cluster, listening), status, run.signal);
       });
     },
   };
+}
+
+/**
+ * A node keeps its former address until an apply moves it to the new address of its host. That apply may be refused
+ * until a lost member is replaced, so a change of members must not depend on it.
+ */
+async function atPresentAddress(work: ClusterWork, member: StoredMember): Promise<StoredMember> {
+  const cluster = clusterNow(work);
+  if (cluster.lifecycle === 'provisioned' || member.formerAddresses === undefined) return member;
+  const former = member.formerAddresses.map((clientAddress) => ({ ...member, clientAddress, listenClient: undefined }));
+  for (const way of await work.parts.ways.toPorts(cluster, [member, ...former])) {
+    work.run.signal.throwIfAborted();
+    const client = new EtcdClient(way, { ...DEFAULT_TIMEOUTS, isPatient: false });
+    const answer = await client.status().catch(() => null);
+    client.close();
+    if (answer !== null) return way.member;
+  }
+  return member;
 }
 
 /** Waits for a while until all voters work, then reports how many more may fail. */
