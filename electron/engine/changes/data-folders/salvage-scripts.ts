@@ -5,7 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
-import { type HostPlace, SET_ASIDE_PREFIX } from '../../../../cluster-node/contract/host-layout.ts';
+import { type HostPlace, SET_ASIDE_PREFIX, setAsideIn } from '../../../../cluster-node/contract/host-layout.ts';
 import {
   type DiskSurvey,
   diskSurveySchema,
@@ -69,23 +69,29 @@ done\n`,
   read: (stdout) => stdout.split('\n').flatMap((line) => snapshotRevisionIn(Buffer.from(line, 'base64')) ?? []),
 };
 
-/** The folders that hold a node's data. During a move, that is the one that ends with ".moved". */
+/**
+ * The folders that hold a node's data. During a move, that is the one that ends with ".moved". The data of `generation`
+ * and its fence are found even if they were set aside. `withSetAside` adds the folders of all other generations.
+ */
 export const listDataFolders: ReadingScript<
-  { readonly dataDir: string; readonly withSetAside: boolean },
+  { readonly dataDir: string; readonly generation: number; readonly withSetAside: boolean },
   { readonly paths: readonly string[]; readonly isWritable: boolean; readonly supersededBy: string | undefined }
 > = {
   name: 'listDataFolders',
   effect: 'reads',
   // A disk that does not list a folder in this time hangs.
   limits: { patienceMs: limitMs.doubtfulDisk },
-  shell: ({ dataDir, withSetAside }) => `data=${shellQuote(dataDir)}
-for folder in "$data" "$data.moved" ${withSetAside ? `"$data"/${SET_ASIDE_PREFIX}*` : ''}; do
+  shell: ({ dataDir, generation, withSetAside }) => `data=${shellQuote(dataDir)}
+aside=${shellQuote(setAsideIn(dataDir, generation))}
+for folder in "$data" "$data.moved" ${withSetAside ? `"$data"/${SET_ASIDE_PREFIX}*` : '"$aside" "$aside".*'}; do
   [ ! -e "$folder" ] || ls -- "$folder/" >/dev/null || exit 1
   for name in superblock ${FORMER_SUPERBLOCK} log snapshots; do
     [ ! -e "$folder/$name" ] || { printf 'folder\\t%s\\n' "$folder"; break; }
   done
 done
-printf 'superseded\\t%s\\n' "$(head -n 1 "$data/${SUPERSEDED_FILE}" 2>/dev/null)"
+for folder in "$data" "$aside" "$aside".*; do
+  printf 'superseded\\t%s\\n' "$(head -n 1 "$folder/${SUPERSEDED_FILE}" 2>/dev/null)"
+done
 while [ ! -e "$data" ]; do data=$(dirname -- "$data"); done
 [ ! -w "$data" ] || echo writable
 `,

@@ -9,17 +9,20 @@ import { type HostAnswer, type MemberHost, readHost } from './ask-host.ts';
 import { isSettled, type Judging, refuseOthersRecords, type SeenOn } from './judge.ts';
 import { knownRecord } from './known-records.ts';
 
+export interface Asking {
+  readonly signal: AbortSignal;
+  readonly log: CommandLog | null;
+  /** Only the hosts of these nodes are asked. Missing: all hosts. */
+  readonly nodeIds?: readonly string[];
+}
+
 /**
  * True if all hosts have the record that this console knows, and its operation succeeded. A host that does not answer
  * counts as one without it. Throws FailureError `behind`, `recordNotOurs`.
  */
-export async function lookAtRecord(
-  parts: ClusterContext,
-  cluster: StoredCluster,
-  { signal, log }: { signal: AbortSignal; log: CommandLog | null },
-): Promise<boolean> {
+export async function lookAtRecord(parts: ClusterContext, cluster: StoredCluster, asking: Asking): Promise<boolean> {
   const judging = await judgingOf(parts, cluster);
-  const { seen, hosts } = await seeRecords(parts, cluster, { signal, log });
+  const { seen, hosts } = await seeRecords(parts, cluster, asking);
   // Without keys, the cluster has no valid record yet.
   if (judging.authorities.length === 0) return false;
   refuseOthersRecords(seen, judging);
@@ -33,13 +36,13 @@ export interface SeenRecords {
   readonly unreached: readonly { readonly host: string; readonly error: unknown }[];
 }
 
-/** Asks all hosts of the cluster in parallel. Never throws. */
+/** Asks the hosts of the cluster in parallel. Never throws. */
 export async function seeRecords(
   parts: ClusterContext,
   cluster: StoredCluster,
-  { signal, log }: { signal: AbortSignal; log: CommandLog | null },
+  { signal, log, nodeIds }: Asking,
 ): Promise<SeenRecords> {
-  const hosts = askedHostsOf(parts, cluster);
+  const hosts = askedHostsOf(parts, cluster).filter(({ member }) => nodeIds?.includes(member.nodeId) ?? true);
   const holder = holderOf(parts.store);
   const ask = { holder, signal, log };
   const answers = await Promise.allSettled(hosts.map(async (at) => seenIn(at, await readHost(parts, at, ask))));

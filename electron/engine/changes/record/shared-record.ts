@@ -6,7 +6,7 @@ import type { StoredCluster } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { heldByOther } from './held-by-other.ts';
 import { lockedByOther } from './judge.ts';
-import { judgingOf, lookAtRecord, seeRecords } from './look-at-record.ts';
+import { type Asking, judgingOf, lookAtRecord, seeRecords } from './look-at-record.ts';
 import { recordView } from './record-view.ts';
 
 const HELD_WITHIN_MS = 3000;
@@ -28,9 +28,13 @@ export async function viewSharedRecord(parts: ClusterContext, cluster: StoredClu
 }
 
 /** Like `lookAtRecord`, but returns the reason as one sentence. null: up to date, as far as the hosts answer. */
-export async function whyBehind(parts: ClusterContext, cluster: StoredCluster): Promise<Advice | null> {
+export async function whyBehind(
+  parts: ClusterContext,
+  cluster: StoredCluster,
+  asking: Partial<Asking> = {},
+): Promise<Advice | null> {
   try {
-    await lookAtRecord(parts, cluster, { signal: new AbortController().signal, log: null });
+    await lookAtRecord(parts, cluster, { signal: new AbortController().signal, log: null, ...asking });
     return null;
   } catch (error) {
     return failureAsAdvice(failureOf(error));

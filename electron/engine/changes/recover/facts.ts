@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { isServing } from '../../monitoring/status/cluster-status.ts';
 import { isUnproven, unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import type { FailureError } from '../../state/failures/failure.ts';
+import type { Advice } from '../../state/failures/pure/advice.ts';
 import { generationOf, type StoredCluster } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { refusalBy, refusedBy } from '../runner/admission.ts';
@@ -19,6 +20,8 @@ export interface RecoveryFacts extends Remains, PortAnswers {
   readonly isBegun: boolean;
   /** Why this console cannot issue certificates. */
   readonly missingKey?: FailureError | null;
+  /** Why this console's record is out of date. Only a preview asks: a run finds that when it takes the lock. */
+  readonly behind?: Advice | null;
   /** The release that this console installs. */
   readonly releaseVersion: string;
 }

@@ -1,9 +1,10 @@
 /** Asks the hosts of a cluster what is left of each node. Changes nothing. */
 import { generationIdOf, parseGenerationId } from '../../../../cluster-node/contract/generation.ts';
+import { setAsideIn } from '../../../../cluster-node/contract/host-layout.ts';
 import { hasFolder } from '../../hosts/port/probes.ts';
 import { failureOf } from '../../state/failures/failure.ts';
-import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
-import { type NodeOnHost, type Reading, reachNode, surveyFolder } from '../data-folders/read-folder.ts';
+import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
+import { type Folder, type NodeOnHost, type Reading, reachNode, surveyFolder } from '../data-folders/read-folder.ts';
 import type { Disk } from '../data-folders/salvage.ts';
 import { listDataFolders } from '../data-folders/salvage-scripts.ts';
 import type { ClusterContext } from '../install/host/context.ts';
@@ -24,10 +25,12 @@ export interface FoundNode {
 
 export interface Search extends Reading {
   readonly cluster: StoredCluster;
-  /** Also reads the data that earlier generations have set aside. */
+  /** Also reads the set-aside data of other generations. That of the present generation is always read. */
   readonly withSetAside: boolean;
   readonly isRepeated?: true;
 }
+
+type FolderDisk = Disk & { readonly source: Folder };
 
 /** Throws only if the search is aborted. */
 export async function findNode(parts: ClusterContext, member: StoredMember, search: Search): Promise<FoundNode> {
@@ -38,7 +41,7 @@ export async function findNode(parts: ClusterContext, member: StoredMember, sear
     const { dataDir, login } = on;
     const { paths, isWritable, supersededBy } = await parts.port.read(
       listDataFolders,
-      { dataDir, withSetAside },
+      { dataDir, generation: generationOf(cluster), withSetAside },
       { login, signal },
     );
     const { dataFolder } = member;
@@ -47,7 +50,7 @@ export async function findNode(parts: ClusterContext, member: StoredMember, sear
         kind: 'unreadable',
         text: `there is no folder ${dataFolder}: mount its disk, or make the folder`,
       });
-    const disks: Disk[] = [];
+    const disks: FolderDisk[] = [];
     for (const path of paths) {
       const source = { on, path };
       disks.push({ memberSlot: member.memberSlot, source, survey: await surveyFolder(parts, source, search) });
@@ -59,7 +62,15 @@ export async function findNode(parts: ClusterContext, member: StoredMember, sear
       paths.length === 0 &&
       supersededBy !== generationIdOf(cluster) &&
       !(await parts.port.read(configuredDataDir, config, { login, signal }));
-    return { member, host: on.host.name, trouble: null, isWritable, isEmptied, supersededBy, disks };
+    return {
+      member,
+      host: on.host.name,
+      trouble: null,
+      isWritable,
+      isEmptied,
+      supersededBy,
+      disks: disks.map((disk) => withGeneration(disk, disks)),
+    };
   } catch (error) {
     signal.throwIfAborted();
     const { message, stderr } = failureOf(error);
@@ -73,6 +84,21 @@ export async function findNode(parts: ClusterContext, member: StoredMember, sear
 
 export function notRead({ hosts }: ClusterContext, member: StoredMember, trouble: FoundNode['trouble']): FoundNode {
   return { member, host: hosts.get(member.hostId).name, trouble, isWritable: false, disks: [] };
+}
+
+/**
+ * While data is set aside or put back, it is split between the data directory and a folder that ends with ".part".
+ * After an interruption, the half with the log may lack the superblock. The other half then names its generation.
+ */
+function withGeneration(disk: FolderDisk, disks: readonly FolderDisk[]): Disk {
+  if (disk.survey.generationId !== null) return disk;
+  const { dataDir } = disk.source.on;
+  const otherHalf = disks.find(({ source, survey: { generationId } }) => {
+    if (generationId === null) return false;
+    const halves = new Set([dataDir, `${setAsideIn(dataDir, parseGenerationId(generationId).number)}.part`]);
+    return halves.has(source.path) && halves.has(disk.source.path);
+  });
+  return { ...disk, survey: { ...disk.survey, generationId: otherHalf?.survey.generationId ?? null } };
 }
 
 function isOwn({ nodeId, generationId }: Disk['survey'], member: StoredMember): boolean {

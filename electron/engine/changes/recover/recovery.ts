@@ -9,6 +9,7 @@ import { asNextStep } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import { abandonWithin, keepsOrder } from '../generations/stored-order.ts';
 import type { ClusterWork, ProvisioningParts } from '../install/cluster/rollout.ts';
+import { whyBehind } from '../record/shared-record.ts';
 import { previewOfPlan } from '../runner/admission.ts';
 import type { Change } from '../runner/change.ts';
 import { lookAgain } from '../runner/data-consent.ts';
@@ -45,12 +46,16 @@ export const recovery: Change<Order, RecoveryFacts, ProvisioningParts> = {
       },
     },
   },
-  observe(parts, { clusterId, without, agreed, signal = new AbortController().signal }, work) {
+  async observe(parts, { clusterId, without, agreed, signal = new AbortController().signal }, work) {
     // The preview has waited for the other hosts. One that has come back since is connected by now.
     const asks = ({ nodeId, hostId }: StoredMember) =>
       agreed === undefined || agreed.survivors.includes(nodeId) || parts.hosts.isReachable(hostId);
     const look = { signal: work?.run.signal ?? signal, log: work?.log, asks, without };
-    return findFacts(parts, parts.store.cluster(clusterId), look);
+    const facts = await findFacts(parts, parts.store.cluster(clusterId), look);
+    if (agreed !== undefined) return facts;
+    // Another console may have moved or replaced the data, and the disks would then seem to have lost it.
+    const nodeIds = verdictOf(facts).nodes.flatMap(({ nodeId, survives }) => (survives ? nodeId : []));
+    return { ...facts, behind: await whyBehind(parts, facts.cluster, { signal, nodeIds }) };
   },
   plan({ agreed }, facts) {
     const verdict = verdictOf(facts);

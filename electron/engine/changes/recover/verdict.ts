@@ -32,6 +32,7 @@ export function verdictOf(facts: RecoveryFacts): Verdict {
   const nodes = facts.nodes.map((node) => nodeOf(node, facts));
   const survivors = nodes.filter(({ survives }) => survives);
   const ofOrder = orderRefusals(facts, continues);
+  const behind = facts.behind ? [facts.behind] : [];
   if (continues) {
     const former = nodes.filter((_, at) => facts.nodes[at]?.member.isLeaving);
     const warnings = ofOrder.length === 0 ? [...laterWrites(facts), ...formerWarnings(facts, former)] : [];
@@ -39,9 +40,9 @@ export function verdictOf(facts: RecoveryFacts): Verdict {
       const isLeftOut = !former.includes(node) && (!node.survives || facts.nodes[at]?.isEmptied);
       return isLeftOut ? { ...node, survives: false, staysMember: true } : node;
     });
-    return { continues, nodes: shown, refusals: ofOrder, warnings, losesAll: false };
+    return { continues, nodes: shown, refusals: [...behind, ...ofOrder], warnings, losesAll: false };
   }
-  const refusals = ofOrder.length > 0 ? ofOrder : refusalsOf(facts, survivors);
+  const refusals = [ofOrder, refusalsOf(facts, survivors), behind].find(({ length }) => length > 0) ?? [];
   const losesAll = facts.isOvertaken
     ? unreadMembers(facts).length > 0
     : generation < generationOf(cluster) || plan.upTo === 0 || hasOnlyItsSeed(facts) || rivalSince(facts) !== null;

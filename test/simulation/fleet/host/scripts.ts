@@ -1,6 +1,6 @@
 /** Each script of the engine on a simulated host. A new script does not compile until it is listed here. */
 import { NOTE_ENDING, noteIn } from '../../../../cluster-node/contract/backups.ts';
-import { SET_ASIDE_PREFIX } from '../../../../cluster-node/contract/host-layout.ts';
+import { SET_ASIDE_PREFIX, setAsideIn } from '../../../../cluster-node/contract/host-layout.ts';
 import { pieceFolderOf } from '../../../../cluster-node/contract/pieces.ts';
 import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
 import { FILE_END, partStart } from '../../../../cluster-node/formats/file-stream.ts';
@@ -57,15 +57,18 @@ export const simulatedScripts: Readonly<Record<ScriptName, SimulatedScript>> = {
   configuredDataDir: simulated(configuredDataDir, ({ files }, config) => moving.configuredIn(files, config)),
   checkRoom: moving.room,
   moveFolder: moving.move,
-  listDataFolders: simulated(listDataFolders, ({ files }, { dataDir, withSetAside }) => {
-    const aside = files.list(dataDir).filter((name) => withSetAside && name.startsWith(SET_ASIDE_PREFIX));
-    const paths = [dataDir, `${dataDir}.moved`, ...aside.map((name) => `${dataDir}/${name}`)].filter((folder) =>
+  listDataFolders: simulated(listDataFolders, ({ files }, { dataDir, generation, withSetAside }) => {
+    const all = files.list(dataDir).flatMap((name) => (name.startsWith(SET_ASIDE_PREFIX) ? `${dataDir}/${name}` : []));
+    const own = all.filter((folder) => `${folder}.`.startsWith(`${setAsideIn(dataDir, generation)}.`));
+    const paths = [dataDir, `${dataDir}.moved`, ...(withSetAside ? all : own)].filter((folder) =>
       ['superblock', FORMER_SUPERBLOCK, 'log', 'snapshots'].some((name) => files.exists(`${folder}/${name}`)),
     );
     return {
       paths,
       isWritable: true,
-      supersededBy: textAt(files, `${dataDir}/${SUPERSEDED_FILE}`)?.trim() || undefined,
+      supersededBy: [dataDir, ...own]
+        .map((folder) => textAt(files, `${folder}/${SUPERSEDED_FILE}`)?.trim())
+        .find(Boolean),
     };
   }),
   surveyData: simulated(surveyData, ({ files }, input) =>
