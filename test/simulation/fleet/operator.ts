@@ -234,7 +234,7 @@ export class Operator {
   }
 }
 
-async function seatAt(calls: Calls): Promise<Seat> {
+export async function seatAt(calls: Calls): Promise<Seat> {
   const { hosts, clusters } = await calls.fleet.get();
   const found = clusters.find(({ name }) => name === CLUSTER) ?? null;
   return { calls, hosts, found, offers: found ? await calls.actions.offers({ clusterId: found.clusterId }) : [] };

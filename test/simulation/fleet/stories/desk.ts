@@ -7,7 +7,7 @@ import type { MembersChange } from '../../../../electron/contract/members.ts';
 import type { ClusterView, NodeView, Operation } from '../../../../electron/contract/model.ts';
 import type { RestoreSource } from '../../../../electron/contract/restore.ts';
 import { until } from '../../../fixtures/until.ts';
-import { type Calls, SimulatedConsole } from '../console.ts';
+import { type Calls, ConsoleKilled, SimulatedConsole } from '../console.ts';
 import { CLUSTER, type World } from '../world.ts';
 
 type Begun = Promise<{ readonly operationId: string }>;
@@ -25,6 +25,7 @@ export class Desk {
   readonly #world: World;
   readonly #hostIds = new Map<number, string>();
   #console: SimulatedConsole;
+  #onStep: ((step: string) => void) | null = null;
 
   constructor(name: string, world: World) {
     this.#name = name;
@@ -109,6 +110,14 @@ export class Desk {
     await this.reopen();
   }
 
+  /** Like `killedAt`, just before the step of a plan whose title begins like this. */
+  async killedBefore(title: string, begun: Begun): Promise<void> {
+    this.#onStep = (step) => step.includes(`: ${title}`) && this.close();
+    await assert.rejects(this.done(begun), ConsoleKilled);
+    this.#onStep = null;
+    await this.reopen();
+  }
+
   plan() {
     return this.calls.clusters.plan({ clusterId: this.clusterId });
   }
@@ -165,7 +174,7 @@ export class Desk {
   #start(release: number): SimulatedConsole {
     const world = this.#world;
     const onError = (error: unknown) => world.story.fail('no internal error', JSON.stringify(error));
-    const watcher = { onPlanned() {}, onStep() {}, onScript() {}, onError };
+    const watcher = { onPlanned() {}, onStep: (step: string) => this.#onStep?.(step), onScript() {}, onError };
     return new SimulatedConsole({ name: this.#name, world, watcher, release });
   }
 

@@ -3,6 +3,7 @@ import { makeSwappable } from '../../../simulation/fleet/virtual/swap.ts';
 
 makeSwappable();
 await import('./stories/adoption.ts');
+await import('./stories/circles.ts');
 await import('./stories/members.ts');
 await import('./stories/moment.ts');
 await import('./stories/moved-host.ts');
@@ -10,5 +11,6 @@ await import('./stories/recovery.ts');
 await import('./stories/restore.ts');
 await import('./stories/rolling.ts');
 await import('./stories/rotation.ts');
+await import('./stories/second-console.ts');
 await import('./stories/slow.ts');
 await import('./stories/unfinished.ts');
