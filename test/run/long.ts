@@ -28,6 +28,10 @@ const groups: Readonly<Record<string, Group>> = {
     about: 'every simulation must find each of its deliberate bugs',
     scripts: SIMULATIONS.map(({ words }) => [SIMULATOR, ...words, '--controls']),
   },
+  mutants: {
+    about: 'small bugs planted in the safety core, which the tests should catch; see its --help',
+    scripts: [['test/long/mutants/main.ts']],
+  },
   'dead-ends': {
     about: 'the remedies must lead out of each interrupted change; see its --help',
     scripts: [['test/long/dead-ends/main.ts']],

@@ -1,0 +1,126 @@
+/** `npm run test:long -- mutants`: plants small bugs in the safety core, and lists those that no test catches. */
+import { chmodSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { availableParallelism, tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { Command, InvalidArgumentError, Option } from 'commander';
+import { z } from 'zod';
+import { say } from '../../run/test-run.ts';
+import { drawSample, listMutants, type Mutant } from './mutants.ts';
+import { canChangeUser, createSandboxes, type Sandbox } from './sandbox.ts';
+import { machine } from './targets/machine.ts';
+import { paxos } from './targets/paxos.ts';
+import { storage } from './targets/storage.ts';
+import type { Target } from './targets/target.ts';
+import { measureTests, Trial, type Verdict } from './trial.ts';
+
+interface Options {
+  readonly target?: string;
+  readonly seed: number;
+  readonly sample: number;
+  readonly workers: number;
+  readonly budget?: number;
+  readonly survivors?: string;
+  readonly only?: string[];
+  readonly report: string;
+}
+
+const TARGETS = { paxos, storage, machine };
+const reportSchema = z.array(z.object({ id: z.string(), status: z.string() }));
+
+function positiveInteger(text: string): number {
+  if (!/^[1-9]\d*$/.test(text)) throw new InvalidArgumentError('Expected a positive integer.');
+  return Number(text);
+}
+
+const command = new Command('npm run test:long -- mutants')
+  .description('Plants one small bug at a time in a copy of the tree, and lists the bugs that no test catches.')
+  .addOption(new Option('--target <name>', 'only this folder').choices(Object.keys(TARGETS)))
+  .option('--seed <number>', 'selects the sample', positiveInteger, 1)
+  .option('--sample <count>', 'mutants per target', positiveInteger, 300)
+  .option('--workers <count>', 'mutants tested at once', positiveInteger, availableParallelism())
+  .option('--budget <seconds>', 'CPU seconds of tests per mutant (default: all tests that reach it)', positiveInteger)
+  .addOption(new Option('--survivors <report>', 'test the mutants that an earlier run did not catch').conflicts('only'))
+  .option('--only <ids...>', 'test these mutants')
+  .option('--report <file>', 'where to write the results as JSON', 'node_modules/.cache/mutants.json');
+const options = command.parse().opts<Options>();
+const targets = Object.entries(TARGETS).filter(([name]) => (options.target ?? name) === name);
+if (process.platform !== 'linux') command.error('The mutation tests need Linux.');
+for (const [name, { writesFiles }] of targets)
+  if (writesFiles && !canChangeUser)
+    command.error(`Mutants of ${name} may delete your files. Run as root, which tests them as an unprivileged user.`);
+const requestedIds = options.survivors === undefined ? options.only : readSurvivors(options.survivors);
+const report: (Verdict & ReturnType<typeof describe> & { target: string; cpuSeconds: number })[] = [];
+
+function readSurvivors(file: string): string[] {
+  try {
+    const entries = reportSchema.parse(JSON.parse(readFileSync(file, 'utf8')));
+    return entries.filter(({ status }) => status !== 'caught').map(({ id }) => id);
+  } catch (error) {
+    return command.error(`Cannot read the report ${file}: ${String(error)}`);
+  }
+}
+
+function describe({ id, file, line, node, replacement }: Mutant) {
+  const brief = (code: string) => code.replace(/\s+/g, ' ').slice(0, 160);
+  return { id, file, line, original: brief(node.getText()), replacement: brief(replacement) };
+}
+
+function findFiles({ folder }: Sandbox, patterns: readonly string[]): string[] {
+  const files = patterns.flatMap((pattern) => {
+    const found = globSync(pattern, { cwd: folder, exclude: ['test/long/**'] });
+    if (found.length === 0) throw new Error(`No file matches ${pattern}. Correct it in test/long/mutants/targets.`);
+    return found.sort();
+  });
+  return [...new Set(files)];
+}
+
+async function testTarget(name: string, target: Target, sandboxes: readonly [Sandbox, ...Sandbox[]]): Promise<void> {
+  const [first] = sandboxes;
+  const sources = findFiles(first, target.sources).filter((file) => !/(\.|under-)test\.ts$/.test(file));
+  const all = (await Promise.all(sources.map((file) => listMutants(file, first.read(file))))).flat();
+  const mutants = requestedIds
+    ? all.filter(({ id }) => requestedIds.includes(id))
+    : drawSample(all, options.seed, options.sample);
+  say(`${name}: ${mutants.length} of ${all.length} mutants`);
+  if (mutants.length === 0) return;
+
+  for (const sandbox of sandboxes) sandbox.cpuSeconds = 0;
+  const tests = await measureTests(first, findFiles(first, [...target.tests, ...target.lastTests]), mutants);
+  say(`${tests.length} tests pass without a mutant, in ${first.cpuSeconds.toFixed(0)} CPU seconds`);
+  const lastFiles = findFiles(first, target.lastTests);
+  const trial = new Trial({ tests, lastFiles, budgetCpuSeconds: options.budget ?? Number.POSITIVE_INFINITY });
+  // Unreached mutants cost nothing, so they are reported first.
+  const reached = new Set(tests.flatMap(({ hits }) => hits));
+  const queue = mutants.sort((a, b) => Number(reached.has(a.id)) - Number(reached.has(b.id))).entries();
+  const work = async (sandbox: Sandbox) => {
+    for (const [index, mutant] of queue) {
+      const before = sandbox.cpuSeconds;
+      const entry = { target: name, ...describe(mutant), ...(await trial.judge(mutant, sandbox)) };
+      report.push({ ...entry, cpuSeconds: Number((sandbox.cpuSeconds - before).toFixed(2)) });
+      writeFileSync(options.report, JSON.stringify(report, null, 1));
+      if (entry.status === 'caught') continue;
+      say(`[${index + 1}/${mutants.length}] ${entry.status} ${entry.file}:${entry.line} (${entry.id})`);
+      say(`  - ${entry.original}\n  + ${entry.replacement}`);
+    }
+  };
+  await Promise.all(sandboxes.map(work));
+
+  for (const test of trial.unreliable) say(`Not counted, because it fails when run alone: ${test.file} > ${test.name}`);
+  const byStatus = Map.groupBy(report.slice(-mutants.length), ({ status }) => status);
+  const counts = [...byStatus].map(([status, { length }]) => `${length} ${status}`).join(', ');
+  say(`${name}: ${counts}; ${sandboxes.reduce((total, each) => total + each.cpuSeconds, 0).toFixed(0)} CPU seconds`);
+}
+
+mkdirSync(dirname(options.report), { recursive: true });
+const folder = mkdtempSync(join(tmpdir(), 'm'));
+chmodSync(folder, 0o755);
+const sandboxes = createSandboxes(folder, options.workers);
+try {
+  for (const [name, target] of targets) await testTarget(name, target, sandboxes);
+  const missing = requestedIds?.filter((id) => !report.some((entry) => entry.id === id)) ?? [];
+  if (missing.length > 0) say(`Not found in the sources: ${missing.join(' ')}`);
+  if (report.length > 0) say(`Report: ${options.report}`);
+} finally {
+  for (const sandbox of sandboxes) sandbox.stop();
+  rmSync(folder, { recursive: true, maxRetries: 5 });
+}
