@@ -85,7 +85,12 @@ async function testTarget(name: string, target: Target, sandboxes: readonly [San
   if (mutants.length === 0) return;
 
   for (const sandbox of sandboxes) sandbox.cpuSeconds = 0;
-  const tests = await measureTests(first, findFiles(first, [...target.tests, ...target.lastTests]), mutants);
+  const { runnable = [], mocking = [] } = Object.groupBy(
+    findFiles(first, [...target.tests, ...target.lastTests]),
+    (file) => (first.read(file).includes('vi.mock(') ? 'mocking' : 'runnable'),
+  );
+  for (const file of mocking) say(`Not counted, because it mocks a module: ${file}`);
+  const tests = await measureTests(first, runnable, mutants);
   say(`${tests.length} tests pass without a mutant, in ${first.cpuSeconds.toFixed(0)} CPU seconds`);
   const lastFiles = findFiles(first, target.lastTests);
   const trial = new Trial({ tests, lastFiles, budgetCpuSeconds: options.budget ?? Number.POSITIVE_INFINITY });

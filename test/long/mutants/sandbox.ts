@@ -7,7 +7,7 @@ import { randomInt } from 'node:crypto';
 import { chownSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { root } from '../../fixtures/built.ts';
-import { processUsage } from './process-usage.ts';
+import { killProcessTree, processUsage } from './process-tree.ts';
 import type { Failure, RunRequest, RunResult } from './vitest-host.ts';
 
 export interface Limits {
@@ -107,7 +107,7 @@ export class Sandbox {
   }
 
   stop(): void {
-    if (this.#host?.pid && this.#host.connected) process.kill(-this.#host.pid, 'SIGKILL');
+    if (this.#host?.pid && this.#host.connected) killProcessTree(this.#host.pid);
     this.#host = null;
   }
 
@@ -117,7 +117,6 @@ export class Sandbox {
     const command = ['../node', join(scripts, 'vitest-host.ts'), ...(this.#isMeasuring ? ['--measure'] : [])];
     return spawn('prlimit', [`--fsize=${MAX_FILE_BYTES}`, '--core=0', ...command], {
       cwd: this.folder,
-      detached: true,
       stdio: ['ignore', 'ignore', this.#isMeasuring ? 'inherit' : 'ignore', 'ipc'],
       ...(canChangeUser && { uid: userId, gid: userId }),
       env: {

@@ -1,6 +1,7 @@
 /** Keeps one vitest running in a sandbox. Each request runs in a fresh worker, which loads the sources again. */
 import { join, relative, resolve } from 'node:path';
 import { BaseSequencer, createVitest, type TestSpecification } from 'vitest/node';
+import { killProcessTree } from './process-tree.ts';
 
 /** Files in the order in which they run. Without `testIds`, all tests of the file run. */
 export type RunRequest = readonly { readonly file: string; readonly testIds?: string[] }[];
@@ -78,4 +79,4 @@ async function run(request: RunRequest): Promise<RunResult> {
 }
 
 process.on('message', (request: RunRequest) => void run(request).then((result) => process.send?.(result)));
-process.on('disconnect', () => process.kill(-process.pid, 'SIGKILL'));
+process.on('disconnect', () => killProcessTree(process.pid));

@@ -1,7 +1,7 @@
 /** A folder's source files and the tests that judge its mutants. All lists hold glob patterns. */
 export interface Target {
   readonly sources: readonly string[];
-  /** Only tests that CI runs. They must import the sources, not the built programs, and must not use `vi.mock`. */
+  /** Only tests that CI runs. They must import the sources, not the built programs. */
   readonly tests: readonly string[];
   /** Like `tests`, but run only after all of those have passed. */
   readonly lastTests: readonly string[];

@@ -1,4 +1,4 @@
-/** What a process and its descendants use, according to Linux's /proc. */
+/** Measures and kills a process with its descendants, through Linux's /proc. */
 import { readdirSync, readFileSync } from 'node:fs';
 
 export interface Usage {
@@ -21,7 +21,7 @@ const statFields = (folder: string) =>
 /** Null if a process or thread ends while it is read. */
 export function processUsage(pid: number): Usage | null {
   try {
-    const folders = processTree(`/proc/${pid}`);
+    const folders = processTree(pid).map((each) => `/proc/${each}`);
     const threads = folders.flatMap((folder) => readdirSync(`${folder}/task`).map((id) => `${folder}/task/${id}`));
     const residentKiB = folders.map((folder) => Number(/VmRSS:\s*(\d+)/.exec(read(`${folder}/status`))?.[1] ?? 0));
     return {
@@ -34,7 +34,23 @@ export function processUsage(pid: number): Usage | null {
   }
 }
 
-function processTree(folder: string): string[] {
-  const children = read(`${folder}/task/${folder.split('/').at(-1)}/children`).match(/\d+/g) ?? [];
-  return [folder, ...children.flatMap((pid) => processTree(`/proc/${pid}`))];
+/** A process group would need its own session, which Linux schedules without regard to the caller's `nice` value. */
+export function killProcessTree(pid: number): void {
+  for (const each of processTree(pid)) {
+    try {
+      process.kill(each, 'SIGKILL');
+    } catch {
+      // It has already exited.
+    }
+  }
+}
+
+/** Children first. Empty if the process has exited. */
+function processTree(pid: number): number[] {
+  try {
+    const children = read(`/proc/${pid}/task/${pid}/children`).match(/\d+/g) ?? [];
+    return [...children.map(Number).flatMap(processTree), pid];
+  } catch {
+    return [];
+  }
 }
