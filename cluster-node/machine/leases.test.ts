@@ -2,6 +2,8 @@
 import { expect, test } from 'vitest';
 import * as pb from '../contract/etcd/rpc.ts';
 import { encodeCommand, type Operation } from './command.ts';
+import { decodeLeaseEnds, decodeRenewals } from './lease-request.ts';
+import { Leases } from './leases.ts';
 import { KeyValueMachine } from './machine.ts';
 
 /** A machine that is its own log, with leases 5 and 6. */
@@ -65,4 +67,20 @@ test('a key hangs on the lease that it was put under last', () => {
   expect(subject.keys).toEqual(['a', 'b']);
   subject.run({ kind: 'leaseRevoke', request: { ID: 6n } });
   expect(subject.keys).toEqual(['b']);
+});
+
+test('a lease and each of its keys count towards the quota once, until they are removed', () => {
+  const leases = new Leases();
+  for (const id of [5n, 6n]) leases.grant({ id, ttl: 9, renewedAt: 1 });
+  for (const key of ['one', 'three', 'one']) leases.attach(5n, key);
+  expect(leases.heldBytes).toBe(2 * 500 + 63 + 65);
+  for (const key of ['one', 'one']) leases.detach(5n, key);
+  expect(leases.heldBytes).toBe(2 * 500 + 65);
+  expect([[...leases.remove(5n)], [...leases.remove(5n)], leases.heldBytes]).toEqual([['three'], [], 500]);
+  expect(() => leases.attach(5n, 'one')).toThrow('lease 5');
+});
+
+test('a truncated list of renewals or expiries is refused', () => {
+  expect(() => decodeRenewals(Buffer.alloc(12))).toThrow(RangeError);
+  expect(() => decodeLeaseEnds(Buffer.alloc(24))).toThrow(RangeError);
 });

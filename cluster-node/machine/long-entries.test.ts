@@ -1,8 +1,9 @@
 /** Entries that touch very many keys take several steps, and nobody sees half of one. */
 import { describe, expect, test } from 'vitest';
 import * as pb from '../contract/etcd/rpc.ts';
-import { encodeCommand, type Operation } from './command.ts';
+import type { Operation } from './command.ts';
 import { KeyValueMachine } from './machine.ts';
+import { entryOf } from './machine-under-test.ts';
 import { Watches } from './watches.ts';
 
 const KEYS = 5000;
@@ -15,11 +16,6 @@ const txnOf = (...ops: pb.RequestOp['request'][]): Operation => ({
   kind: 'txn',
   request: { compare: [], success: ops.map((request) => ({ request })), failure: [] },
 });
-
-function entryOf(machine: KeyValueMachine, operation: Operation): [number, Uint8Array] {
-  const slot = machine.appliedUpTo + 1;
-  return [slot, encodeCommand({ request: { origin: 1, boot: 1, sequence: slot }, acknowledgedBelow: slot }, operation)];
-}
 
 /** Its keys are attached to a lease, not in ascending order, and a compaction has left versions to sweep. */
 function filled(): KeyValueMachine {

@@ -1,15 +1,14 @@
 /** No step of a transaction looks at much of the store, whatever the transaction consists of. */
 import { expect, test } from 'vitest';
 import * as pb from '../contract/etcd/rpc.ts';
-import { encodeCommand, type Operation } from './command.ts';
 import { etcdErrors } from './errors.ts';
 import { KeyValueMachine } from './machine.ts';
+import { entryOf, times, txnOf } from './machine-under-test.ts';
 import { atOnce, STEP, type Steps } from './steps.ts';
 
 const KEYS = 6 * STEP;
 const keyOf = (at: number) => Buffer.from(`k${String(at).padStart(6, '0')}`);
 const all = { key: Buffer.from('k'), rangeEnd: Buffer.from('l') };
-const times = <T>(length: number, make: (at: number) => T) => Array.from({ length }, (_, at) => make(at));
 const putOf = (key: Buffer) => pb.PutRequest.create({ key, value: Buffer.from('v') });
 const put: pb.RequestOp = { request: { $case: 'requestPut', value: putOf(Buffer.from('a')) } };
 const read = (range: Partial<pb.RangeRequest>): pb.RequestOp => ({
@@ -17,12 +16,6 @@ const read = (range: Partial<pb.RangeRequest>): pb.RequestOp => ({
 });
 const isNew = (range: { key: Buffer; rangeEnd?: Buffer }) =>
   pb.Compare.create({ ...range, targetUnion: { $case: 'version', value: 1n } });
-const txnOf = (parts: Partial<pb.TxnRequest>): pb.TxnRequest => ({ compare: [], success: [], failure: [], ...parts });
-
-function entryOf(machine: KeyValueMachine, operation: Operation): [number, Uint8Array] {
-  const slot = machine.appliedUpTo + 1;
-  return [slot, encodeCommand({ request: { origin: 1, boot: 1, sequence: slot }, acknowledgedBelow: slot }, operation)];
-}
 
 const write = (machine: KeyValueMachine, key: Buffer) =>
   machine.apply(...entryOf(machine, { kind: 'put', request: putOf(key) }));

@@ -4,19 +4,12 @@
  */
 import { expect, test } from 'vitest';
 import * as pb from '../contract/etcd/rpc.ts';
-import { encodeCommand, type Operation } from './command.ts';
 import { etcdErrors } from './errors.ts';
-import type { OperationResult } from './execute.ts';
 import { KeyValueMachine } from './machine.ts';
+import { batch, op, run, span, times } from './machine-under-test.ts';
 
 const MIB = 1024 * 1024;
 const refused = { kind: 'error', error: etcdErrors.requestTooLarge };
-
-function run(machine: KeyValueMachine, operation: Operation): OperationResult | undefined {
-  const slot = machine.appliedUpTo + 1;
-  const request = { origin: 1, boot: 5, sequence: slot };
-  return machine.apply(slot, encodeCommand({ request, acknowledgedBelow: slot }, operation))?.result;
-}
 
 const putOf = (number: number, more: Partial<pb.PutRequest>) =>
   pb.PutRequest.create({ key: Buffer.from(`k${number}`), ...more });
@@ -57,4 +50,21 @@ test('the pairs before the puts of a transaction count where they are asked for,
   expect(run(machine, { kind: 'txn', request: txn([nested]) })).toEqual(refused);
   expect(machine.revision).toBe(revision);
   expect(run(machine, { kind: 'txn', request: txn(puts(false)) })).toMatchObject({ response: { succeeded: true } });
+});
+
+test.for([
+  { name: 'a range', last: op.range(span('b')) },
+  { name: 'a put', last: op.put('b', { prevKv: true }) },
+  { name: 'a deletion', last: op.delete({ ...span('b'), prevKv: true }) },
+])('$name may bring the reads of a transaction to exactly 64 MiB, with 64 bytes for each pair', ({ last }) => {
+  const kinds = [0, 1].map((excess) => {
+    const machine = new KeyValueMachine();
+    run(
+      machine,
+      batch([op.put('a', { value: Buffer.alloc(MIB - 65) }), op.put('b', { value: Buffer.alloc(MIB - 130 + excess) })]),
+    );
+    const reads = [...times(63, () => op.range(span('a'))), op.range({ ...span('a'), keysOnly: true })];
+    return run(machine, batch([...reads, op.delete(span('a')), last]))?.kind;
+  });
+  expect(kinds).toEqual(['txn', 'error']);
 });
