@@ -47,7 +47,7 @@ const starting = createVitest({
   expect: { poll: { timeout: 3_600_000 } },
   experimental: { viteModuleRunner: false, nodeLoader: false },
   sequence: { sequencer: RequestOrder },
-  setupFiles: ['../../equal-bytes.ts', ...(isMeasuring ? ['measure-tests.ts'] : [])].map((file) =>
+  setupFiles: ['../../run/equal-bytes.ts', ...(isMeasuring ? ['measure-tests.ts'] : [])].map((file) =>
     join(import.meta.dirname, file),
   ),
 }).then(async (vitest) => (await vitest.standalone(), vitest));
