@@ -2,9 +2,10 @@
 import { expect, test } from 'vitest';
 import { DEFAULT_REQUEST_BYTES } from '../contract/cluster-settings.ts';
 import * as pb from '../contract/etcd/rpc.ts';
+import type { AdminChange } from './admin/admin-change.ts';
 import { checkOperation, isLarge } from './check.ts';
 import type { Operation } from './command.ts';
-import { etcdErrors } from './errors.ts';
+import { authErrors, etcdErrors } from './errors.ts';
 import { KeyValueMachine } from './machine.ts';
 import { batch, bytes, op, run, span, times, txnOf } from './machine-under-test.ts';
 
@@ -66,4 +67,17 @@ test('the machine remembers that it has executed a large operation', () => {
   const machine = new KeyValueMachine();
   const seen = [txn({}), batch([]), txn({})].map((operation) => run(machine, operation) && machine.hasExecutedLarge);
   expect(seen).toEqual([false, true, true]);
+});
+
+test('administrative entries are executed or refused, and decide who may write afterwards', () => {
+  const machine = new KeyValueMachine();
+  const change = (request: AdminChange) => run(machine, { kind: 'admin', request });
+  expect(change({ verb: 'auth enable' })).toMatchObject({ kind: 'error', error: { code: expect.any(Number) } });
+  change({ verb: 'user add', user: 'root', passwordHash: null });
+  change({ verb: 'user grant-role', user: 'root', role: 'root' });
+  expect(change({ verb: 'auth enable' })).toMatchObject({ response: { header: { revision: 1n }, hasChanged: true } });
+  expect([run(machine, batch([op.put('a')])), machine.revision]).toEqual([
+    { kind: 'error', error: authErrors.userEmpty },
+    1,
+  ]);
 });

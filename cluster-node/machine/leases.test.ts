@@ -84,3 +84,12 @@ test('a truncated list of renewals or expiries is refused', () => {
   expect(() => decodeRenewals(Buffer.alloc(12))).toThrow(RangeError);
   expect(() => decodeLeaseEnds(Buffer.alloc(24))).toThrow(RangeError);
 });
+
+test('the exported content has the leases and the revision of the moment', () => {
+  const subject = new Subject();
+  subject.put('a', 5n);
+  const { view, leases } = subject.machine.openContent();
+  subject.run({ kind: 'leaseRevoke', request: { ID: 5n } });
+  expect([view.revision, leases.map(({ id }) => id)]).toEqual([2, [5n, 6n]]);
+  view.close();
+});

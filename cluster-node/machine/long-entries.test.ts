@@ -109,3 +109,14 @@ test('a transaction of many short ranges takes a step for each', () => {
   for (let progress = machine.begin(...entry); progress === 'unfinished'; progress = machine.goOn()) steps++;
   expect(steps).toBeGreaterThan(2 * ranges.length);
 });
+
+test('no entry begins and no content is exported while an entry is unfinished', () => {
+  const machine = new KeyValueMachine();
+  expect(() => machine.goOn()).toThrow('no entry is unfinished');
+  const entry = entryOf(machine, txnOf({ $case: 'requestDeleteRange', value: deletion }));
+  expect(machine.begin(...entry)).toBe('unfinished');
+  expect(() => machine.begin(...entry)).toThrow('slot 1 is unfinished');
+  expect(() => machine.openContent()).toThrow('slot 1 is unfinished');
+  // Sweeping waits, and asks to be called again.
+  expect(machine.sweep(1)).toBe(true);
+});

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { EtcdModel } from '../../test/fixtures/etcd-model.ts';
-import { LEASE_IDS, ModelRequests } from '../../test/fixtures/model-requests.ts';
+import { EtcdModel } from '../../test/fixtures/etcd/model.ts';
+import { LEASE_IDS, ModelRequests } from '../../test/fixtures/etcd/model-requests.ts';
 import { Random } from '../basics/random.ts';
 import { RangeRequest } from '../contract/etcd/rpc.ts';
 import { etcdErrors } from './errors.ts';
@@ -45,6 +45,12 @@ function assertSameState(machine: KeyValueMachine, model: EtcdModel): void {
   );
 }
 
+function assertSameListing({ keys, leases }: KeyValueMachine, model: EtcdModel): void {
+  const listed: string[] = [];
+  keys.forEachFrom('', (ref, key) => keys.versions.isDeletion(ref) || listed.push(key) > 0);
+  assertSame([listed, leases.size], [model.pairs.map(({ key }) => key), model.leases.size]);
+}
+
 function hashAt(machine: KeyValueMachine, revision: bigint) {
   const steps = machine.hashAt(revision);
   return 'kind' in steps ? steps : atOnce(steps);
@@ -84,6 +90,7 @@ async function* history(seed: number): AsyncGenerator<KeyValueMachine> {
     if (random.chance(0.2)) machine.sweep(random.integer(1, 20));
     if (random.chance(0.02)) machine = await restart(machine);
     assertSameState(machine, model);
+    assertSameListing(machine, model);
 
     const read = requests.range();
     const expected = model.range(read);
@@ -95,7 +102,7 @@ async function* history(seed: number): AsyncGenerator<KeyValueMachine> {
   }
 }
 
-test.for([1, 2, 3, 4])('responses, keys and leases are those of the model (seed %i)', async (seed) => {
+test.for([1, 2, 3, 4, 6, 7])('responses, keys and leases are those of the model (seed %i)', async (seed) => {
   const machines: KeyValueMachine[] = [];
   for await (const machine of history(seed)) machines.push(machine);
   expect(machines.at(-1)?.revision).toBeGreaterThan(STEPS / 4);

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { PutRequest } from '../contract/etcd/rpc.ts';
 import { decodePut, encodePut } from './put-request.ts';
 
@@ -48,3 +48,21 @@ test('writes what the general codec writes, and reads whole, damaged and arbitra
     expect(outcome(decodeQuickly, short), Buffer.from(short).toString('hex')).toEqual(outcome(decodeGenerally, short));
   }
 });
+
+test.for([0, 1, 127, 128, 16_383, 16_384, 2 ** 21])(
+  'a plain put of %i bytes does not need the general codec',
+  (length) => {
+    const request = PutRequest.create({ key: Buffer.from('key'), value: Buffer.alloc(length, 7) });
+    const encoded = PutRequest.encode(request).finish();
+    expect(Buffer.compare(encodePut(request, 0) ?? Buffer.alloc(0), encoded)).toBe(0);
+    const general = vi.spyOn(PutRequest, 'decode');
+    onTestFinished(() => general.mockRestore());
+    expect([Buffer.compare(decodeQuickly(encoded).value, request.value), general.mock.calls.length]).toEqual([0, 0]);
+  },
+);
+
+test.for(['0a', '0a80', '0a0261', '0a818080800061', '0a80808080800161', '0affffffff0f61'])(
+  'a truncated or overlong length is read as the general codec reads it: %s',
+  (hex) =>
+    expect(outcome(decodeQuickly, Buffer.from(hex, 'hex'))).toEqual(outcome(decodeGenerally, Buffer.from(hex, 'hex'))),
+);

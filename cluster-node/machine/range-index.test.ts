@@ -27,3 +27,23 @@ test.each([1, 2, 3])('finds exactly the ranges that contain a key (seed %i)', (s
     expect([found.length, expected.every((one) => found.includes(one))]).toEqual([expected.length, true]);
   }
 });
+
+test('a lookup does not visit the ranges of other prefixes, and a deleted range leaves no group', () => {
+  const index = new RangeIndex<TextRange>();
+  const ranges = [
+    { from: 'ab', end: 'ac' },
+    { from: 'ac1', end: 'ac5' },
+    { from: 'ad', end: 'ae' },
+    { from: 'ax', end: 'ax' },
+  ];
+  for (const range of ranges) index.add(range);
+  const visited = new Set<string>();
+  for (const group of index.groups()) {
+    const { from } = group;
+    Object.defineProperty(group, 'from', { get: () => (visited.add(from), from) });
+  }
+  index.forEachWith('ad7', () => {});
+  expect([[...visited], [...index.groups()].length]).toEqual([['ad'], 4]);
+  for (const range of [...ranges, ...ranges]) index.delete(range);
+  expect([...index.groups()]).toEqual([]);
+});

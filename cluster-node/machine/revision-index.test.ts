@@ -1,4 +1,4 @@
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { Random } from '../basics/random.ts';
 import { times } from './machine-under-test.ts';
 import { RevisionIndex } from './revision-index.ts';
@@ -62,4 +62,16 @@ test('refuses to replace a change that it does not have', () => {
   const index = new RevisionIndex(versions);
   index.add(5, versions.addDeletion(5));
   expect(() => index.replace(versions.addDeletion(5), null)).toThrow('not in the index');
+});
+
+test('replacing the changes of a large revision in order does not search from its start each time', () => {
+  const versions = new Versions();
+  const index = new RevisionIndex(versions);
+  const refs = times(2000, () => versions.addDeletion(5));
+  for (const ref of refs) index.add(5, ref);
+  const search = vi.spyOn(Float64Array.prototype, 'indexOf');
+  onTestFinished(() => search.mockRestore());
+  for (const ref of refs) index.replace(ref, versions.copy(ref));
+  expect(search).toHaveBeenCalledTimes(refs.length);
+  expect(search).toHaveBeenLastCalledWith(refs.at(-1), refs.length - 2);
 });

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { KeyValueMachine } from './machine.ts';
 import { defaultSnapshotRule, SnapshotSchedule } from './snapshot-schedule.ts';
 
 /** The slots of the snapshots, in units of 1,024, and the bytes that they write for each put. */
@@ -60,4 +61,15 @@ test('only a small machine gets extra snapshots, the smaller the more', () => {
   const extrasAt = (mib: number) =>
     Array.from({ length: 70 }, (_, at) => at).filter((at) => schedule.isExtraDue(at * 1024, mib * 2 ** 20));
   expect([1, 8, 16, 17].map(extrasAt)).toEqual([[16, 32, 48, 64], [32, 64], [64], []]);
+});
+
+test('a machine tells its scheduled snapshots from the extra ones', () => {
+  const machine = new KeyValueMachine({ ...defaultSnapshotRule, maxSlots: 20 * 1024 });
+  const due = { scheduled: [] as number[], extra: [] as number[] };
+  for (let slot = 1; slot <= 21 * 1024; slot++) {
+    machine.apply(slot, new Uint8Array(0));
+    if (machine.isSnapshotScheduled) due.scheduled.push(slot / 1024);
+    if (machine.isExtraSnapshotDue) due.extra.push(slot / 1024);
+  }
+  expect(due).toEqual({ scheduled: [20], extra: [16] });
 });

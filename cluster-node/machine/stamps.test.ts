@@ -102,6 +102,7 @@ test('times in the future are set back only by an order that has seen the last o
   run(machine, put('a'), 9e12);
   run(machine, put('a'), 2000);
   run(machine, clock(8e12), 3000);
+  run(machine, clock(9e12));
   expect(timesOf(machine, 2, 3, 4)).toEqual([1000, 9e12, 9e12]);
   run(machine, clock(9e12), 3000);
   run(machine, put('a'), 4000);

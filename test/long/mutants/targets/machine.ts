@@ -7,11 +7,7 @@ export const machine: Target = {
     'cluster-node/machine/{leases,lease-request,watches,cursors,key-change,revision-index,range-index}.ts',
     'cluster-node/machine/{machine,execute,sessions,store}.ts',
   ],
-  tests: [
-    'cluster-node/machine/**/*.test.ts',
-    'cluster-node/api/{watch-service,settled}.test.ts',
-    'test/**/etcd/model.test.ts',
-  ],
+  tests: ['cluster-node/machine/**/*.test.ts', 'cluster-node/api/{watch-service,settled}.test.ts'],
   lastTests: [],
   writesFiles: false,
 };
