@@ -48,3 +48,13 @@ test.for([10, 20])('a merge moves the fewer members, here to those at revision %
   cursors.advance(behind, 20);
   expect(cursors.pick() === behind).toBe(crowded === 10);
 });
+
+test('advancing a cursor that all members have left does not disturb a new cursor at its revision', () => {
+  const [cursors, leaving] = [new Cursors<TextRange>(), member(0)];
+  cursors.add(leaving, 10);
+  const abandoned = cursors.pick() as Cursor<TextRange>;
+  cursors.delete(leaving);
+  for (const revision of [10, 20]) cursors.add(member(revision), revision);
+  cursors.advance(abandoned, 20);
+  expect(times(2, () => cursors.pick()?.next)).toEqual([10, 10]);
+});

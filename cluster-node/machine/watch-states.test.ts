@@ -192,3 +192,20 @@ describe('a turn', () => {
     expect(client.timesInStep).toBe(1);
   });
 });
+
+test('other watchers still catch up after a compaction has overtaken one cursor', () => {
+  const node = new Node();
+  node.putEach(keysOf('a', 600));
+  const [lost, kept] = [node.watch('a', 2), node.watch('a', 302)];
+  node.compact(100);
+  node.work();
+  expect([lost.lostAt, kept.heard.length]).toEqual([100, 300]);
+});
+
+test('watchers of the same range get the same list, so that it is encoded once', () => {
+  const node = new Node();
+  const lists: unknown[] = [];
+  times(2, () => node.watch('a', 2, { tell: (changes) => lists.push(changes) > 0 }));
+  node.change(['a/1']);
+  expect([lists.length, new Set(lists).size]).toEqual([2, 1]);
+});
