@@ -1,5 +1,6 @@
 /** Which exit an error leads to. After a passing error the service manager starts the node again and again; after a final one it stays down. */
 import { AdminSocketError } from './api/admin.ts';
+import type { InvariantError } from './basics/invariant.ts';
 import { type NodeExitCode, nodeExitCodes } from './contract/exit-codes.ts';
 import { ListenError } from './net/listen.ts';
 import type { ConfigError } from './runtime/birth/load-config.ts';
@@ -28,6 +29,15 @@ export function exitForConfig(error: ConfigError): NodeExitCode {
   const isKey = cause instanceof KeyUnreadableError;
   if (isOutOfDescriptors(isKey ? cause.cause : cause)) return nodeExitCodes.outOfDescriptors;
   return isKey ? nodeExitCodes.keyUnreadable : nodeExitCodes.badConfig;
+}
+
+export function exitForViolation({ message }: InvariantError): Exit {
+  return {
+    code: nodeExitCodes.invariantViolated,
+    text:
+      `${message}. The node stopped to protect its data. The cause is a bug in Synod or faulty memory. ` +
+      'Keep this log for a bug report and start the node; if it stops again, replace it.',
+  };
 }
 
 export function exitForStart(dataDir: string, error: unknown): Exit {

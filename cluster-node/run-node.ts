@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { crc32 } from 'node:zlib';
 import { lendDigest } from './basics/digest.ts';
+import { handleViolations } from './basics/invariant.ts';
 import { exitReasonOf, type NodeExitCode, nodeExitCodes } from './contract/exit-codes.ts';
 import { nodeLayout } from './contract/host-layout.ts';
 import { Downtime } from './supervisor/downtime.ts';
@@ -11,7 +12,7 @@ import { diskExitsPathOf, noteDiskExit } from './recorder/disk-exits.ts';
 import { InjectedDiskError } from './storage/disk-gate.ts';
 import { downtimePathOf } from './supervisor/downtime-note.ts';
 import { startNode } from './start-node.ts';
-import { type Exit, exitForConfig, exitForDisk, exitForStart } from './exits.ts';
+import { type Exit, exitForConfig, exitForDisk, exitForStart, exitForViolation } from './exits.ts';
 import { keepCompiled } from './runtime/process/compiled-code.ts';
 import { createLogger } from './runtime/process/logger.ts';
 import { ConfigError, type LoadedConfig, loadConfig } from './runtime/birth/load-config.ts';
@@ -78,6 +79,7 @@ export async function runNode(configPath: string): Promise<number> {
     process.exit(code);
   };
   const endWith = ({ code, text }: Exit, error: unknown) => end(code, error, text);
+  handleViolations((error) => endWith(exitForViolation(error), error));
   process.on('uncaughtException', (error) => end(nodeExitCodes.crashed, error, 'a bug: the node stops to be safe'));
   const stopAsked = new Promise<string>((resolve) => {
     for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => resolve(signal));

@@ -2,7 +2,7 @@
 import { constants } from 'node:os';
 import { type ExitReason, exitReasonOf, restartIsFutile } from '../contract/exit-codes.ts';
 import type { ServiceState } from '../contract/sample.ts';
-import { describeExit, FUTILE } from '../supervisor/restart-policy.ts';
+import { describeExit, whyLeftDown } from '../supervisor/restart-policy.ts';
 import { failCall } from '../supervisor/socket-call.ts';
 
 /** Unit properties, described in org.freedesktop.systemd1(5). */
@@ -126,7 +126,7 @@ function whyExited(code: number | null): Down {
     ];
   const exit = { code, signal: null };
   const isFutile = code !== null && restartIsFutile.has(code);
-  return [exitReasonOf(exit), describeExit(exit) + (isFutile ? FUTILE : '')];
+  return [exitReasonOf(exit), describeExit(exit) + (isFutile ? whyLeftDown(code) : '')];
 }
 
 const bySystemdCode: Readonly<Record<number, string>> = {

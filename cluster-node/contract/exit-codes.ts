@@ -4,7 +4,7 @@ import * as z from 'zod';
 export const nodeExitCodes = {
   /** Stopped on request. */
   stopped: 0,
-  /** A failed assertion or any other bug: safe to start again. */
+  /** An unexpected error: safe to start again. */
   crashed: 1,
   /** A usage error or a configuration that does not parse: starting again does not help. */
   badConfig: 2,
@@ -36,6 +36,8 @@ export const nodeExitCodes = {
   superseded: 14,
   /** The owner or the mode of the data keeps the node out. It comes back once it may use them. */
   accessDenied: 15,
+  /** A bug or damaged memory broke a safety rule. The node stays down, so that it does not vote again unnoticed. */
+  invariantViolated: 16,
 } as const;
 export type NodeExitCode = (typeof nodeExitCodes)[keyof typeof nodeExitCodes];
 
@@ -52,10 +54,11 @@ export function exitReasonOf({ code, signal }: { code: number | null; signal: st
   return signal === null ? (ownExits.find((name) => nodeExitCodes[name] === code) ?? 'unknown') : 'signal';
 }
 
-/** Exit codes after which a restart cannot help, so the supervisor or systemd leaves the node down. */
+/** Exit codes after which an automatic restart is useless or unsafe, so the supervisor or systemd leaves the node down. */
 export const restartIsFutile: ReadonlySet<number> = new Set([
   nodeExitCodes.badConfig,
   nodeExitCodes.dataRefused,
   nodeExitCodes.diskStoodDown,
   nodeExitCodes.superseded,
+  nodeExitCodes.invariantViolated,
 ]);

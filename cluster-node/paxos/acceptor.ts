@@ -3,6 +3,7 @@
  * accepted without a gap under the leader's ballot, because one cumulative acknowledgement is cheaper than one per
  * slot.
  */
+import { violated } from '../basics/invariant.ts';
 import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
 import { type Accept, type Entry, MORE_ON_REQUEST, type Prepare } from '../contract/peer.ts';
 import { AnswerSizes } from './answer-sizes.ts';
@@ -70,7 +71,6 @@ export class Acceptor {
 
   /** Binds this acceptor to a higher ballot. */
   raise(ballot: Ballot): void {
-    if (ballot <= this.promised) throw new Error(`promised ballot ${this.promised} cannot fall to ${ballot}`);
     this.promised = ballot;
     this.#parts.out.persist({ kind: 'promised', ballot });
   }
@@ -122,6 +122,8 @@ export class Acceptor {
   /** Accepts entries proposed under `ballot`; true if any was new. The caller has checked the promise. */
   accept(ballot: Ballot, entries: readonly Entry[]): boolean {
     const { log, out } = this.#parts;
+    const { promised } = this;
+    if (ballot !== promised) violated('entries are accepted only under the promised ballot', { ballot, promised });
     let isNews = false;
     if (this.countedBallot !== ballot) this.#countFrom(ballot);
     for (const entry of entries) {
@@ -160,6 +162,8 @@ export class Acceptor {
     let upTo = Math.max(this.receivedUpTo, log.decidedUpTo);
     while (rules.countsAsAccepted(log.get(upTo + 1), log.isLost(upTo + 1), this.countedBallot)) upTo += 1;
     if (upTo === this.receivedUpTo) return;
+    const { acceptedUpTo } = log;
+    if (upTo > acceptedUpTo) violated('only accepted slots are counted', { upTo, acceptedUpTo });
     this.receivedUpTo = upTo;
     if (out.durableUpTo >= out.lastRecord) this.durableUpTo = upTo;
     else this.#marks.push({ record: out.lastRecord, upTo });

@@ -60,11 +60,11 @@ export class PaxosCore {
    * Throws RangeError when the configuration's quorums need not intersect.
    */
   constructor(options: CoreOptions, recovered: RecoveredState | null, rules: PaxosRules = PAXOS_RULES) {
-    const out = new Outbox(rules);
+    const promised = recovered?.promised ?? 0;
+    const out = new Outbox(rules, promised);
     this.#out = out;
     const { self, heartbeatMs, maxBatchBytes, maxUndecidedSlots } = options;
     const maxUndecidedBytes = options.maxUndecidedBytes ?? DEFAULT_UNDECIDED_BYTES;
-    const promised = recovered?.promised ?? 0;
     this.#options = options;
     const membership = new Membership(self, options.configuration, rules);
     this.#membership = membership;
@@ -186,7 +186,7 @@ export class PaxosCore {
         return this.#onMessage(this.#peers.meet(input.from, this.#out.nowMs), input.message);
       }
       case 'durable':
-        this.#out.durableUpTo = Math.max(this.#out.durableUpTo, input.upTo);
+        this.#out.onDurable(input.upTo);
         return this.#acceptor.onDurable(input.upTo);
       case 'applied':
         return this.#log.applied(input.upTo);

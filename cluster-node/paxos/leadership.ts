@@ -6,6 +6,7 @@
  */
 
 import { digestOf } from '../basics/digest.ts';
+import { violated } from '../basics/invariant.ts';
 import { NumberMap } from '../basics/number-map.ts';
 import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
 import { type Configuration, encodeConfiguration } from '../contract/configuration.ts';
@@ -136,7 +137,8 @@ export class Leadership {
    * while paused.
    */
   stop(next: Configuration): void {
-    if (this.#hasStop || this.isPaused) throw new Error('a configuration cannot end now');
+    if (this.#hasStop || this.isPaused)
+      violated('a configuration ends once, and not during a transfer', { configId: this.configId });
     const value = encodeConfiguration(next);
     this.#hasStop = true;
     this.#gather({ value, digest: digestOf(value), isStop: true });
@@ -180,10 +182,13 @@ export class Leadership {
    * those with waiting clients are told at once and the others by `onTick`.
    */
   count(): void {
-    const { log, learner } = this.#parts;
+    const { log, learner, out, membership } = this.#parts;
     const chosenUpTo = this.#quorums.phase2UpTo((member) => this.durableUpTo(member));
     const before = log.decidedUpTo;
-    if (chosenUpTo > before) learner.decideUpTo(Math.min(chosenUpTo, this.#proposedUpTo));
+    if (chosenUpTo > before) {
+      out.audit.onCounted(this.durableUpTo(membership.self), out.durableUpTo);
+      learner.decideUpTo(Math.min(chosenUpTo, this.#proposedUpTo));
+    }
     if (this.flush() || chosenUpTo <= before) return;
     this.#owesNotice = true;
     if (this.isPaused || this.#isStopped) return this.sendNotice();
@@ -310,6 +315,8 @@ export class Leadership {
   #sendBatch(entries: readonly Entry[]): void {
     const { acceptor, out, peers } = this.#parts;
     const before = this.#proposedUpTo;
+    const slot = entries[0]?.slot ?? 0;
+    if (slot !== before + 1) violated('a leader proposes each slot once, in order', { slot, proposedUpTo: before });
     this.#proposedUpTo += entries.length;
     acceptor.accept(this.ballot, entries);
     this.#batchRecord = out.lastRecord;

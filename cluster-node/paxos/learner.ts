@@ -5,6 +5,7 @@
  * ballot (one value per ballot and slot); anything else is fetched, one page at a time, so that a node far behind neither
  * floods its peers nor is flooded.
  */
+import { violated } from '../basics/invariant.ts';
 import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
 import type { CatchUpEntries, Entry } from '../contract/peer.ts';
 import type { Acceptor } from './acceptor.ts';
@@ -98,7 +99,7 @@ export class Learner {
     while (log.decidedUpTo < upTo) {
       const next = log.get(log.decidedUpTo + 1);
       if (next === undefined)
-        throw new Error(`slot ${log.decidedUpTo + 1} was chosen under this leader but is missing`);
+        return violated('a leader holds every entry that it decides', { slot: log.decidedUpTo + 1 });
       this.#decide(next);
     }
   }

@@ -4,6 +4,7 @@
  * Paxos"), so each configuration is a Multi-Paxos of its own: its leader has run phase 1 with its quorums, and proposes
  * in its range only.
  */
+import { violated } from '../basics/invariant.ts';
 import type { MemberSlot } from '../contract/ballot.ts';
 import {
   type Configuration,
@@ -57,10 +58,10 @@ export class Membership {
     return this.#rules.isSuccessor(configuration.configId, this.configId) ? configuration : null;
   }
 
-  /** Throws Error when it is not newer than the current one, RangeError when its quorums need not intersect. */
+  /** Throws RangeError when its quorums need not intersect. */
   enter(configuration: Configuration): void {
     if (configuration.configId <= this.configId)
-      throw new Error(`configuration ${configuration.configId} cannot follow configuration ${this.configId}`);
+      violated('the configuration number only increases', { next: configuration.configId, configId: this.configId });
     this.configuration = configuration;
     this.quorums = this.#derive();
   }

@@ -2,10 +2,12 @@
  * Collects the effects of one step, numbers the records to persist, and tracks which are durable. "Now" is the time
  * given to the step: the core has no other clock.
  */
-import type { MemberSlot } from '../contract/ballot.ts';
+import { violated } from '../basics/invariant.ts';
+import type { Ballot, MemberSlot } from '../contract/ballot.ts';
 import type { PeerMessage } from '../contract/peer.ts';
 import type { CoreEvent, DurableRecord, Effect } from './interface.ts';
 import type { PaxosRules } from './rules.ts';
+import { VoteAudit } from './vote-audit.ts';
 
 export class Outbox {
   /** Monotonic milliseconds of the step in progress. */
@@ -16,10 +18,12 @@ export class Outbox {
   lastRecord = 0;
   /** Another proposal follows this step at once, so no batch leaves yet. */
   isGathering = false;
+  readonly audit: VoteAudit;
   #effects: Effect[] = [];
   #rules: PaxosRules;
 
-  constructor(rules: PaxosRules) {
+  constructor(rules: PaxosRules, promised: Ballot) {
+    this.audit = new VoteAudit(promised);
     this.#rules = rules;
   }
 
@@ -35,11 +39,19 @@ export class Outbox {
 
   persist(record: DurableRecord): void {
     this.lastRecord += 1;
+    this.audit.onPersist(this.lastRecord, record);
     this.#effects.push({ kind: 'persist', sequence: this.lastRecord, record });
+  }
+
+  onDurable(record: number): void {
+    const { lastRecord } = this;
+    if (record > lastRecord) violated('only written records become durable', { record, lastRecord });
+    this.durableUpTo = Math.max(this.durableUpTo, record);
   }
 
   /** Sends at once: the message reports nothing that is not on disk already. */
   send(to: MemberSlot, message: PeerMessage): void {
+    this.audit.onSend(message, this.durableUpTo);
     this.#effects.push({ kind: 'send', to, message, afterDurable: 0 });
   }
 
@@ -47,6 +59,7 @@ export class Outbox {
   sendDurable(to: MemberSlot, message: PeerMessage): void {
     const mustWait = this.lastRecord > this.durableUpTo && this.#rules.waitsForDisk(message.kind);
     const afterDurable = mustWait ? this.lastRecord : 0;
+    this.audit.onSend(message, Math.max(afterDurable, this.durableUpTo));
     this.#effects.push({ kind: 'send', to, message, afterDurable });
   }
 

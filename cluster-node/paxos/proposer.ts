@@ -5,7 +5,8 @@
  * one configuration at most: the node that leads when a stop entry is decided continues in the next configuration with
  * a ballot and a phase 1 of its own.
  */
-import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
+import { violated } from '../basics/invariant.ts';
+import { type Ballot, ballotMemberSlot, type MemberSlot, type Slot } from '../contract/ballot.ts';
 import type { ChangeRefusal, ConfigurationChange } from '../contract/configuration.ts';
 import type { Accepted, Nack, PromiseMessage, RequestId } from '../contract/peer.ts';
 import type { Acceptor } from './acceptor.ts';
@@ -230,6 +231,7 @@ export class Proposer {
   #campaign(reason: 'noLeader' | 'transfer' | 'reconfigured'): void {
     const { out, log, rules, membership, election, acceptor, options } = this.#parts;
     const ballot = rules.nextBallot(Math.max(election.highestSeen, acceptor.promised), options.self);
+    if (ballotMemberSlot(ballot) !== options.self) violated('a node campaigns only with its own ballots', { ballot });
     acceptor.raise(ballot);
     election.sawBallot(ballot);
     election.forget();

@@ -4,6 +4,7 @@
  * because peers that are a little behind ask for them; older ones are read from disk by the runtime.
  */
 
+import { violated } from '../basics/invariant.ts';
 import { NumberMap } from '../basics/number-map.ts';
 import type { Ballot, Slot } from '../contract/ballot.ts';
 import type { Entry, FaultySlot } from '../contract/peer.ts';
@@ -65,27 +66,37 @@ export class ReplicaLog {
   }
 
   put(entry: Entry): void {
-    const replaced = this.#entries.get(entry.slot);
+    const { slot, ballot } = entry;
+    const { decidedUpTo } = this;
+    if (slot <= decidedUpTo) violated('a chosen value never changes', { slot, ballot, decidedUpTo });
+    const replaced = this.#entries.get(slot);
+    if (replaced !== undefined && ballot < replaced.ballot)
+      violated('the accepted ballot of a slot never decreases', { slot, ballot, accepted: replaced.ballot });
     const growth = entry.value.length - (replaced?.value.length ?? 0);
-    this.#entries.set(entry.slot, entry);
+    this.#entries.set(slot, entry);
     this.#bytes += growth;
-    if (entry.slot > this.decidedUpTo) this.undecidedBytes += growth;
+    this.undecidedBytes += growth;
     // Accepted again, under a ballot that is not below any promised before; or chosen.
-    this.#lost.delete(entry.slot);
-    if (entry.slot > this.acceptedUpTo) this.acceptedUpTo = entry.slot;
+    this.#lost.delete(slot);
+    if (slot > this.acceptedUpTo) this.acceptedUpTo = slot;
   }
 
   /** The next slot is decided, and its value is here. */
   decide(slot: Slot): void {
-    if (slot !== this.decidedUpTo + 1) throw new Error(`slot ${slot} cannot be decided after slot ${this.decidedUpTo}`);
+    const { decidedUpTo } = this;
+    if (slot !== decidedUpTo + 1) violated('slots are decided in order', { slot, decidedUpTo });
+    const entry = this.#entries.get(slot);
+    if (entry === undefined) violated('a decided value is in the log', { slot });
     this.decidedUpTo = slot;
-    this.undecidedBytes -= this.#entries.get(slot)?.value.length ?? 0;
+    this.undecidedBytes -= entry?.value.length ?? 0;
     this.#lost.delete(slot);
     if (slot > this.acceptedUpTo) this.acceptedUpTo = slot;
   }
 
   /** Everything up to `slot` is decided and applied, as a snapshot says, and its entries are not here; later ones stay. */
   skipTo(slot: Slot): void {
+    const { decidedUpTo } = this;
+    if (slot < decidedUpTo) violated('the decided slot never decreases', { slot, decidedUpTo });
     for (const entry of this.#entries.values()) {
       if (entry.slot > slot) break;
       this.#bytes -= entry.value.length;
@@ -115,7 +126,8 @@ export class ReplicaLog {
 
   /** Records the applied slot and evicts old entries beyond the window. */
   applied(upTo: Slot): void {
-    if (upTo > this.decidedUpTo) throw new Error(`applied slot ${upTo} is beyond decided slot ${this.decidedUpTo}`);
+    const { decidedUpTo } = this;
+    if (upTo > decidedUpTo) violated('only decided slots are applied', { upTo, decidedUpTo });
     if (upTo > this.appliedUpTo) this.appliedUpTo = upTo;
     while (this.startSlot <= this.appliedUpTo && this.#isOverWindow()) {
       const oldest = this.#entries.get(this.startSlot);

@@ -77,7 +77,7 @@ describe('a node behind the start of every log', () => {
     expect(cluster.status(leader)).toMatchObject({ decidedUpTo: 30, appliedUpTo: 30, role: 'leader' });
   });
 
-  it('that took an older snapshot all the same would execute slots twice', () => {
+  it('stops instead of executing slots twice if it takes an older snapshot', () => {
     const deliveredAfter = (rules: PaxosRules) => {
       const { cluster, other } = slept(rules);
       cluster.run(TICK_MS);
@@ -87,8 +87,9 @@ describe('a node behind the start of every log', () => {
     };
     const once = Array.from({ length: 30 }, (_, at) => `v${at + 1}`);
     expect(deliveredAfter(PAXOS_RULES)).toEqual(once);
-    const twice = [...once, ...once.slice(25)];
-    expect(deliveredAfter({ ...PAXOS_RULES, mayInstall: () => true })).toEqual(twice);
+    expect(() => deliveredAfter({ ...PAXOS_RULES, mayInstall: () => true })).toThrow(
+      'the decided slot never decreases',
+    );
   });
 
   it('tells clients of requests that may be inside the snapshot that nobody knows, and keeps those that never left', () => {

@@ -5,7 +5,7 @@
  * restart cannot help is left down.
  */
 import { formatDuration } from '../contract/wording.ts';
-import { exitReasonOf, restartIsFutile } from '../contract/exit-codes.ts';
+import { exitReasonOf, nodeExitCodes, restartIsFutile } from '../contract/exit-codes.ts';
 
 export interface RestartPolicy {
   /** A run shorter than this counts as a fast exit. */
@@ -47,13 +47,18 @@ export type RestartDecision =
   | { readonly kind: 'giveUp'; readonly why: string };
 
 /** Follows the description of an exit after which the node is left down. */
-export const FUTILE = ', with which it says that starting it again cannot help';
+export function whyLeftDown(code: number): string {
+  return code === nodeExitCodes.invariantViolated
+    ? ' and stays down until an operator starts it'
+    : ', with which it says that starting it again cannot help';
+}
 
 /** `fastExits` is how many consecutive runs before this one were fast exits. */
 export function decideRestart(policy: RestartPolicy, fastExits: number, exit: NodeExit): RestartDecision {
   const why = describeExit(exit);
   if (exit.onRequest) return { kind: 'restart', afterMs: 0, fastExits: 0, isFailing: false, why };
-  if (exit.code !== null && policy.fatalExitCodes.has(exit.code)) return { kind: 'giveUp', why: why + FUTILE };
+  if (exit.code !== null && policy.fatalExitCodes.has(exit.code))
+    return { kind: 'giveUp', why: why + whyLeftDown(exit.code) };
   if (exit.livedMs >= policy.fastExitMs) return { kind: 'restart', afterMs: 0, fastExits: 0, isFailing: false, why };
   return restartAfterFastExit(policy, fastExits + 1, why);
 }

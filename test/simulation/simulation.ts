@@ -4,6 +4,7 @@
  * and every request received by the core must end in bounded virtual time. Finally everything heals, and all nodes must
  * catch up.
  */
+import { handleViolations, InvariantError } from '../../cluster-node/basics/invariant.ts';
 import type { Random } from '../../cluster-node/basics/random.ts';
 import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
 import { type Configuration, votersOf } from '../../cluster-node/contract/configuration.ts';
@@ -43,7 +44,10 @@ export interface Outcome {
 }
 
 export interface SimulationOptions {
+  /** A planted bug. The node's own assertions are then ignored, so that the checkers must find it. */
   readonly control?: Control;
+  /** The node's assertions stay on under a control. */
+  readonly keepsAssertions?: boolean;
   /** Which of the seed's faults happen; all when left out. */
   readonly only?: readonly number[] | null;
   /** Receives descriptions of protocol events and faults. */
@@ -58,7 +62,13 @@ export function faultsOf(seed: number): FaultEvent[] {
 }
 
 export function simulate(seed: number, options: SimulationOptions = {}): Outcome {
-  return new Simulation(seed, options).run();
+  if ((options.control ?? CORRECT) === CORRECT || options.keepsAssertions) return new Simulation(seed, options).run();
+  const previous = handleViolations(() => undefined);
+  try {
+    return new Simulation(seed, options).run();
+  } finally {
+    handleViolations(previous);
+  }
 }
 
 class Simulation {
@@ -93,7 +103,8 @@ class Simulation {
       checkHistory(world.history);
     } catch (error) {
       // An assertion of the core that fails is a finding like any other.
-      const invariant = error instanceof Violation ? error.invariant : 'assertion of the core';
+      const invariant =
+        error instanceof Violation || error instanceof InvariantError ? error.invariant : 'no exception';
       const detail = error instanceof Error ? error.message : String(error);
       violation = { invariant, detail, atMs: world.nowMs };
       world.tell(() => `violation: ${detail}`);

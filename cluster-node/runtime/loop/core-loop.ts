@@ -3,6 +3,7 @@
  * contains a promise or an acceptance waits here until that is on disk.
  */
 import { crc32 } from 'node:zlib';
+import { violated } from '../../basics/invariant.ts';
 import type { Ballot, MemberSlot, Slot } from '../../contract/ballot.ts';
 import type { Entry, PeerMessage, RequestId } from '../../contract/peer.ts';
 import type { Applied, Progress } from '../../machine/machine.ts';
@@ -260,11 +261,10 @@ export class CoreLoop {
 
   /**
    * Takes one step, and returns whether the entry is done. A value that changed after it was proposed must never reach
-   * the machine, so this throws, which ends the process.
+   * the machine.
    */
   #apply({ slot, value, digest }: Entry): boolean {
-    if (!this.#isBegun && crc32(value) !== digest)
-      throw new Error(`the value of slot ${slot} does not match its digest; memory is damaged`);
+    if (!this.#isBegun && crc32(value) !== digest) violated('a chosen value in memory matches its checksum', { slot });
     // The last step may call `stop`.
     this.#isBegun = false;
     const progress = this.#parts.apply(slot, value);
@@ -276,7 +276,11 @@ export class CoreLoop {
 
   #release(durableUpTo: number): void {
     this.#durableUpTo = Math.max(this.#durableUpTo, durableUpTo);
-    for (const { to, message } of this.#held.release(this.#durableUpTo)) this.#parts.peers.send(to, message);
+    const durableRecord = this.#durableUpTo;
+    for (const { to, message, afterDurable: record } of this.#held.release(durableRecord)) {
+      if (record > durableRecord) violated('a vote is durable before it is sent', { record, durableRecord });
+      this.#parts.peers.send(to, message);
+    }
   }
 
   #write(): void {

@@ -2,6 +2,7 @@
  * The replicated state of this node, and what follows from each applied slot: a new configuration, a snapshot that is
  * due, a comparison with the other members. Installing a peer's snapshot replaces the whole machine.
  */
+import { violated } from '../../basics/invariant.ts';
 import type { Slot } from '../../contract/ballot.ts';
 import type { Configuration } from '../../contract/configuration.ts';
 import type { KeyValueMachine, Progress } from '../../machine/machine.ts';
@@ -40,6 +41,8 @@ export class StateKeeper {
   /** Takes a step of the next slot. While that is unfinished, call this again with the same entry. */
   apply(slot: Slot, value: Uint8Array): Progress {
     const { membership, onConfiguration, alarms, check } = this.#parts;
+    const { appliedUpTo } = this.#machine;
+    if (slot !== appliedUpTo + 1) violated('each slot is applied once, in order', { slot, appliedUpTo });
     const applied = this.#machine.isSettled ? this.#machine.begin(slot, value) : this.#machine.goOn();
     if (applied === 'unfinished') return applied;
     // The alarm is raised when no peer gives a snapshot. A peer whose log reaches back far enough also solves the problem.
@@ -71,7 +74,7 @@ export class StateKeeper {
     // A later state may already be waiting when a slow disk delayed both.
     for (const passed of this.#prepared.keys()) if (passed <= slot) this.#prepared.delete(passed);
     if (slot <= this.#machine.appliedUpTo) return;
-    if (state === undefined) throw new Error(`no state was built for slot ${slot}`);
+    if (state === undefined) return violated('a snapshot is loaded before it is installed', { slot });
     this.#machine = state.machine;
     this.#parts.onConfiguration(state.configuration, slot + 1);
     this.#parts.check.onInstalled(slot, state.machine.checksum);

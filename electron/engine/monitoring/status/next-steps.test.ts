@@ -33,9 +33,19 @@ it.for([
   ['keyUnreadable', ['applyPlan']],
   ['diskReadOnly', ['readRunbook disk-or-host-dead']],
   ['diskFull', ['readRunbook disk-full']],
+  ['invariantViolated', ['showLog node-2', 'startNode node-2', 'replaceNode node-2']],
   [undefined, ['startNode node-2']],
 ] as const)('follows the exit %s', ([exitReason, steps]) => {
   expect(stepsWith({ service: { state: 'failed', exitReason }, sample: false })).toEqual(steps);
+});
+
+it('names a violated invariant, and starts the nodes first even if a majority has stopped', () => {
+  const failed = { service: { state: 'failed', exitReason: 'invariantViolated' }, sample: false } as const;
+  const alone = { sample: { role: 'follower', quorumConnected: false } } as const;
+  const view = clusterView(clusterStatusOf(observedExample({ voters: 3, change: { 1: alone, 2: failed, 3: failed } })));
+  expect(view.wayOut?.nextStep).toBe('Start node-2 and node-3.');
+  expect(JSON.stringify(view.diagnoses)).toContain('violated invariant');
+  expect(JSON.stringify(view.diagnoses)).not.toContain('replaceNode');
 });
 
 it('finishes an interrupted restore instead of starting a node on the data that it replaces', () => {

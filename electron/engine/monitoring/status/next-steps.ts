@@ -67,6 +67,18 @@ export function adviceWhileMissing(status: ClusterStatus, member: MemberStatus):
     : advice(`${mount} Otherwise replace ${names.node}.`, replace(names));
 }
 
+function afterViolation(names: Refusing, status: ClusterStatus): Advice {
+  const { cluster, node, host } = names;
+  // Only a quorum can replace a node.
+  const isLost = hasLostMajority(status);
+  return advice(
+    `Save the log of ${node} for a bug report, then start the node. If it stops again, test the memory of ${host} and ${isLost ? 'recover the cluster' : 'replace the node'}.`,
+    { kind: 'showLog', cluster, node },
+    { kind: 'startNode', cluster, node },
+    isLost ? runbook('majority-lost') : replace(names),
+  );
+}
+
 const afterExit: Readonly<Partial<Record<ExitReason, (names: Refusing, status: ClusterStatus) => Advice>>> = {
   dataRefused: (names, status) => (hasLostMajority(status) ? recover(names) : wayOut(names)),
   superseded: ({ cluster, node }) =>
@@ -89,6 +101,7 @@ const afterExit: Readonly<Partial<Record<ExitReason, (names: Refusing, status: C
       cluster,
       node,
     }),
+  invariantViolated: afterViolation,
   diskStoodDown: (names) =>
     advice(
       `Look at the disk of ${names.node}. Start the node if the disk is well, otherwise replace it.`,

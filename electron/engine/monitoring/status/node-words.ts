@@ -190,6 +190,11 @@ function failedFor(service: MemberStatus['service'], status: ClusterStatus): Rea
       one: `refuses to start with its data; its log says why. If that cannot be repaired, ${way('node')}`,
       many: `refuse to start with their data; their logs say why. If that cannot be repaired, ${way('nodes')}`,
     };
+  if (service?.exitReason === 'invariantViolated')
+    return {
+      one: 'stopped to protect its data after an internal safety check failed; its log names the violated invariant',
+      many: 'stopped to protect their data after internal safety checks failed; their logs name the violated invariants',
+    };
   if (service?.exitReason === 'superseded')
     return be('out of service: the cluster was recovered or restored meanwhile');
   const why = service?.reason ? `: ${withoutLog(service.reason)}` : '';

@@ -22,7 +22,7 @@ it('starts what the links of the node lead to', () => {
 });
 
 it('leaves a node down that says that starting it again cannot help', () => {
-  expect(settings(unitOf(systemNode()), 'RestartPreventExitStatus')).toEqual(['2 5 8 14']);
+  expect(settings(unitOf(systemNode()), 'RestartPreventExitStatus')).toEqual(['2 5 8 14 16']);
 });
 
 it('lets a node write to its state and its data, and waits for the disk they are on', () => {

@@ -34,6 +34,7 @@ const exits: Readonly<Partial<Record<ExitReason, readonly [cause: string, text: 
   portUnavailable: ['failed', 'could not listen on its port'],
   dataLocked: ['failed', 'found its data folder in use by another process'],
   stateDiverged: ['failed', 'ended because its state differed from that of the others'],
+  invariantViolated: ['failed', 'stopped because an internal safety check failed'],
   superseded: ['failed', 'stood down because the cluster had gone on without it'],
 };
 
