@@ -77,6 +77,7 @@ export interface PromiseMessage {
   readonly last: boolean;
   readonly entries: readonly Entry[];
   /**
+   * On earlier pages: the lost slots that the page covers (none before 0.5.0).
    * On the last page: every undecided slot whose value the disk lost, including those below this prepare's `fromSlot`.
    */
   readonly faulty: readonly FaultySlot[];

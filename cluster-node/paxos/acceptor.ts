@@ -232,9 +232,9 @@ export class Acceptor {
       const lastSlot = entries.at(-1)?.slot ?? log.acceptedUpTo;
       last = lastSlot >= log.acceptedUpTo;
       const { decidedUpTo } = log;
-      // Send all faulty slots, even if the prepare requests only the rest of a report: they travel in the last page,
-      // which the candidate has not received yet.
-      const faulty = last ? log.faulty() : [];
+      // Each page lists the faulty slots that it skips. If this node repaired one and restarted before the last page,
+      // the slot would otherwise look empty. The last page lists all of them, since releases before 0.5.0 read only that.
+      const faulty = last ? log.faulty() : log.faulty(coversFrom, lastSlot);
       const page = last || room > 0 ? at : MORE_ON_REQUEST;
       out.sendDurable(to, { kind: 'promise', ballot, fromSlot: coversFrom, page, last, entries, faulty, decidedUpTo });
       coversFrom = readFrom = lastSlot + 1;

@@ -44,7 +44,7 @@ interface Report {
   coveredUpTo: Slot;
   isComplete: boolean;
   decidedUpTo: Slot;
-  /** The slots that the member's disk lost; known once the report is complete. */
+  /** The slots that any page has listed as lost by the member's disk, possibly more than once. */
   faulty: readonly FaultySlot[];
 }
 
@@ -132,7 +132,7 @@ export class Candidacy {
     report.coveredUpTo = Math.max(report.coveredUpTo, message.entries.at(-1)?.slot ?? 0);
     report.decidedUpTo = Math.max(report.decidedUpTo, message.decidedUpTo);
     report.isComplete = message.last;
-    report.faulty = message.faulty;
+    report.faulty = report.faulty.concat(message.faulty);
     this.#reports.set(from, report);
     this.progressAtMs = this.#parts.out.nowMs;
     if (!message.last) this.#onPage(from, message);

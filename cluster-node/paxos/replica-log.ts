@@ -57,8 +57,10 @@ export class ReplicaLog {
   }
 
   /** The lost slots as promises report them, ascending. */
-  faulty(): FaultySlot[] {
-    return [...this.#lost].map(([slot, ballot]) => ({ slot, ballot })).sort((left, right) => left.slot - right.slot);
+  faulty(fromSlot: Slot = 0, upToSlot: Slot = Number.POSITIVE_INFINITY): FaultySlot[] {
+    const found: FaultySlot[] = [];
+    for (const [slot, ballot] of this.#lost) if (slot >= fromSlot && slot <= upToSlot) found.push({ slot, ballot });
+    return found.sort((left, right) => left.slot - right.slot);
   }
 
   get(slot: Slot): Entry | undefined {

@@ -27,8 +27,6 @@ interface Acceptor {
   readonly acceptedAt: Ballot[];
   /** The ballot of what it learned as decided after it had promised a higher one, by slot. */
   readonly learnedAt: Ballot[];
-  /** Its disk has lost some of these. */
-  isDamaged: boolean;
   /** A snapshot has everything up to here, whatever the log has. */
   snapshotUpTo: Slot;
 }
@@ -88,11 +86,6 @@ export class Checker {
   onRestart(member: MemberSlot): void {
     const acceptor = this.#acceptor(member);
     acceptor.promised = acceptor.durablePromise;
-  }
-
-  /** The disk has lost something that it had. */
-  onDamaged(member: MemberSlot): void {
-    this.#acceptor(member).isDamaged = true;
   }
 
   /**
@@ -206,7 +199,7 @@ export class Checker {
 
   /** What this acceptor has on disk, or had before its disk lost it, must be in the page that covers it. */
   #onPromise(member: MemberSlot, { ballot, fromSlot, entries, last, decidedUpTo, faulty }: PromiseMessage): void {
-    const { acceptedAt, isDamaged } = this.#acceptor(member);
+    const { acceptedAt } = this.#acceptor(member);
     const upTo = last ? acceptedAt.length - 1 : (entries.at(-1)?.slot ?? 0);
     let at = 0;
     for (let slot = Math.max(fromSlot, decidedUpTo + 1); slot <= upTo; slot++) {
@@ -214,8 +207,6 @@ export class Checker {
       if (accepted === undefined || accepted >= ballot) continue;
       while (at < entries.length && (entries[at] as Entry).slot < slot) at += 1;
       const told = entries[at];
-      // A damaged acceptor reports the slot as lost, but only on the last page.
-      if (!last && isDamaged) continue;
       if (faulty.some((lost) => lost.slot === slot && (lost.ballot === null || lost.ballot >= accepted))) continue;
       // A log that ends before its former decided slot still has the chosen value, though perhaps not under every
       // ballot that it was accepted under.
@@ -248,7 +239,6 @@ export class Checker {
           durablePromise: 0,
           acceptedAt: [],
           learnedAt: [],
-          isDamaged: false,
           snapshotUpTo: 0,
         }),
       );

@@ -176,7 +176,6 @@ export class Faults {
       if (node.disk.entry(slot) === undefined || !this.#budget.allowsDamage(node, slot)) continue;
       const how = random.pick(DAMAGES);
       this.#world.count(how);
-      checker.onDamaged(node.member);
       node.disk.damage(slot, how, random);
     }
   }
