@@ -1,0 +1,153 @@
+import { describe, expect, it } from 'vitest';
+import { exampleMember } from '../simulator/example-member.ts';
+import {
+  entries,
+  entry,
+  HIGH,
+  LoneCore,
+  LOW,
+  MID,
+  OPTIONS,
+  range,
+  requestId,
+  slotsOf,
+  voters,
+} from '../simulator/under-test/lone-core.ts';
+import { Follower } from './follower.ts';
+
+describe('a leader decides a slot', () => {
+  it('when a quorum has it on disk, counting itself like any other', () => {
+    const node = new LoneCore().lead();
+    node.propose(1);
+    expect(node.accepted(2, 1).delivered).toEqual([]);
+    expect(node.sync().delivered).toEqual(['p1']);
+    node.propose(2);
+    node.accepted(2, 2);
+    expect(node.accepted(3, 2).delivered).toEqual(['p2']);
+  });
+
+  it('not for a copy that is only received, is of another ballot, or is at a node without a vote', () => {
+    const members = [...voters(3).members, { ...exampleMember(4), role: 'learner' } as const];
+    const node = new LoneCore({ promised: MID }, { configuration: { ...voters(4), members } }).lead();
+    node.propose(1);
+    node.sync();
+    node.accepted(2, 0, { receivedUpTo: 1 });
+    for (const ballot of [LOW, HIGH]) node.accepted(3, 5, { ballot });
+    for (const member of [4, 9]) node.accepted(member, 1);
+    node.run(200, [2, 3]);
+    expect(node.status).toMatchObject({ role: 'leader', decidedUpTo: 0 });
+  });
+
+  it('not for its own copy from an earlier ballot', () => {
+    const node = new LoneCore();
+    node.accept(LOW, entries(1, 2, LOW));
+    expect(node.lead().accepted(2, 2).delivered).toEqual([]);
+  });
+
+  it('only after it has proposed the slot, although the followers count more', () => {
+    const node = new LoneCore(
+      { promised: MID, accepted: [entry(1, LOW), entry(2, LOW, 'stale')] },
+      { maxBatchBytes: 2 },
+    );
+    node.campaign().promise(2, { entries: entries(1, 2, MID) });
+    node.accepted(2, 2);
+    expect(node.accepted(3, 2).delivered).toEqual(['v1', 'v2']);
+  });
+
+  it('and tells the origin at once, the others with the next tick', () => {
+    const node = new LoneCore().lead();
+    node.hear(3, { kind: 'forward', request: requestId(1, 3), value: Buffer.from('x'), hops: 0 });
+    node.sync();
+    expect(node.core.restsUntilMs).toBe(-Infinity);
+    expect(node.accepted(2, 1).sent('accept')).toMatchObject([{ to: 3, entries: [], decidedUpTo: 1 }]);
+    expect(node.core.restsUntilMs).toBe(-Infinity);
+    expect([node.run(10), node.run(10)].map((effects) => effects.sent('accept').length)).toEqual([2, 0]);
+    expect(node.core.restsUntilMs).toBe(node.nowMs + 30);
+    node.propose(1);
+    node.sync();
+    expect(node.accepted(2, 2).sent('accept')).toEqual([]);
+  });
+});
+
+describe('batches', () => {
+  it('leave one per sync within their size, with recovered entries first', () => {
+    const node = new LoneCore({ accepted: entries(1, 5, LOW) }, { maxBatchBytes: 4 }).lead();
+    for (const sequence of [1, 2, 3]) expect(node.propose(sequence).written).toEqual([]);
+    node.propose(4, 'oversized');
+    expect(node.status.undecidedSlots).toBe(9);
+    expect(range(1, 6).map(() => node.sync().written.join())).toEqual(['v3,v4', 'v5', 'p1,p2', 'p3', 'oversized', '']);
+  });
+
+  it('of recovered entries stay within the limit of undecided slots', () => {
+    const node = new LoneCore({ accepted: entries(1, 5, LOW) }, { maxUndecidedSlots: 2 }).lead();
+    expect(node.sync().written).toEqual([]);
+    expect(node.accepted(2, 1).written).toEqual(['v3']);
+  });
+
+  it('hold at most 2048 slots, and are sent as each follower makes room', () => {
+    const node = new LoneCore({}, { maxUndecidedSlots: 4096 }).lead();
+    for (const sequence of range(1, 2050)) node.propose(sequence, String(sequence).padStart(18));
+    const effects = node.sync();
+    expect(effects.written).toHaveLength(2048);
+    // The window of 16 KiB holds the first message and 325 entries of 50 bytes.
+    expect(effects.sent('accept', 2).flatMap((accept) => slotsOf(accept.entries))).toEqual(range(2, 326));
+    expect(node.accepted(2, 326).sent('accept', 2)[0]?.entries[0]?.slot).toBe(327);
+  });
+
+  it('are sent again from the durable slot, only to followers that are heard and lack them', () => {
+    const node = new LoneCore({}, { configuration: voters(5) }).lead();
+    node.run(500, [2, 3]);
+    expect(node.propose(1).sent('accept')).toMatchObject([{ to: 2 }, { to: 3 }]);
+    node.accepted(2, 1);
+    node.accepted(3, 0, { receivedUpTo: 1 });
+    expect(node.run(90, [2, 3]).sent('accept')).toEqual([]);
+    expect(node.run(100, [2, 3]).sent('accept')).toMatchObject([{ to: 3, entries: [{ slot: 1 }], decidedUpTo: 0 }]);
+  });
+
+  it('are replaced by a notice for a follower that lacks only decided slots, or the promise', () => {
+    const node = new LoneCore({ decidedUpTo: 3 }).campaign();
+    const notice = { to: 3, entries: [], decidedUpTo: 3 };
+    expect(node.promise(2).sent('accept', 3)).toMatchObject([notice]);
+    node.accepted(2, 3);
+    expect(node.run(100).sent('accept')).toMatchObject([notice]);
+    expect(node.reply(3, { promised: 0 }).sent('accept')).toMatchObject([notice]);
+  });
+});
+
+describe('the account of a follower', () => {
+  const answer = (durableUpTo: number, receivedUpTo: number) =>
+    ({ kind: 'accepted', ballot: LOW, durableUpTo, receivedUpTo }) as const;
+  const overdueAt = (follower: Follower) => range(0, 3000).find((ms) => follower.isOverdue(ms));
+
+  it('ignores late answers, and frees the window for what has arrived', () => {
+    const follower = new Follower(OPTIONS, 0, 0);
+    const { roomBytes } = follower;
+    for (const upTo of [2, 4]) follower.onSent(upTo, 100, 0);
+    for (const message of [answer(1, 2), answer(0, 1)]) follower.onAccepted(message, 0);
+    expect(follower).toMatchObject({ durableUpTo: 1, receivedUpTo: 2, sentUpTo: 4, roomBytes: roomBytes - 100 });
+    follower.beginAgain(0);
+    expect(follower).toMatchObject({ durableUpTo: 1, receivedUpTo: 1, sentUpTo: 1, roomBytes });
+    follower.onAccepted(answer(1, 5), 0);
+    expect(follower).toMatchObject({ sentUpTo: 5, roomBytes });
+  });
+
+  it.for([
+    [0, 0, 1400],
+    [0, 1, 1150],
+    [1, 1, 1150],
+  ] as const)(
+    'doubles its patience twice, until %i durable and %i received slots are progress',
+    ([durable, received, atMs]) => {
+      const follower = new Follower(OPTIONS, 0, 0);
+      for (const upTo of [1, 2]) follower.onSent(upTo, 1, upTo * 10);
+      expect(overdueAt(follower)).toBe(110);
+      for (const expected of [1200, 1400, 1400]) {
+        follower.beginAgain(1000);
+        expect(overdueAt(follower)).toBe(expected);
+      }
+      follower.onAccepted(answer(0, durable), 1020);
+      follower.onAccepted(answer(durable, received), 1050);
+      expect(overdueAt(follower)).toBe(atMs);
+    },
+  );
+});

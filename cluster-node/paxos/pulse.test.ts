@@ -1,0 +1,94 @@
+import { describe, expect, it } from 'vitest';
+import { coreParts } from '../simulator/under-test/core-parts.ts';
+import { entry, LOW } from '../simulator/under-test/lone-core.ts';
+import { Delays } from './delays.ts';
+import { Pulse } from './pulse.ts';
+
+function setUp(electionTimeoutMs = 300) {
+  const parts = coreParts({ electionTimeoutMs });
+  const pulse = new Pulse(parts);
+  /** Returns the interval after these rounds. */
+  const rounds = (count: number, { answering = [2, 3], hasLeader = true, lateMs = 0 } = {}) => {
+    for (let round = 0; round < count; round++) {
+      for (const member of answering) parts.reply(member);
+      parts.out.nowMs += parts.peers.roundMs + lateMs;
+      pulse.takeStallMs(parts.out.nowMs);
+      if (pulse.onTick(parts.out.nowMs, hasLeader)) parts.peers.nextRound(parts.out.nowMs);
+    }
+    return parts.peers.roundMs;
+  };
+  return { ...parts, pulse, rounds };
+}
+
+describe('heartbeat rounds', () => {
+  it('begin up to a tenth early, and each stall is counted once', () => {
+    const { pulse } = setUp();
+    expect([0, 44, 45].map((ms) => pulse.onTick(ms, true))).toEqual([true, false, true]);
+    expect([90, 100, 120].map((ms) => pulse.takeStallMs(ms))).toEqual([0, 5, 20]);
+    pulse.onTick(120, true);
+    expect(pulse.takeStallMs(180)).toBe(10);
+  });
+
+  it('slow down after 60 quiet rounds, if three still fit into the election timeout', () => {
+    const { rounds, pulse, peers } = setUp();
+    expect([rounds(59), rounds(1), rounds(1, { lateMs: 50 }), setUp(299).rounds(60)]).toEqual([50, 100, 100, 50]);
+    pulse.wake();
+    expect([peers.roundMs, rounds(1)]).toEqual([50, 50]);
+  });
+
+  it.for([{ answering: [2] }, { hasLeader: false }, { lateMs: 51 }])('speed up after a round with %j', (trouble) => {
+    const { rounds } = setUp();
+    expect([rounds(60), rounds(1, trouble)]).toEqual([100, 50]);
+  });
+
+  it.for([
+    [true, 1, 100],
+    [false, 1, 50],
+    [true, 0, 50],
+  ] as const)('after a write (decided here: %s, at the peers: %i) settle at %i ms', ([isDecided, decidedUpTo, ms]) => {
+    const { rounds, log, hear } = setUp();
+    rounds(60);
+    log.put(entry(1, LOW));
+    if (isDecided) log.decide(1);
+    for (const member of [2, 3]) hear(member, { decidedUpTo });
+    expect([rounds(1), rounds(60)]).toEqual([50, ms]);
+  });
+
+  it('that are late raise the election timeout for a while', () => {
+    const { rounds, delays } = setUp();
+    rounds(45, { lateMs: 200 });
+    expect(delays.timeoutMs).toBe(800);
+    rounds(400);
+    expect(delays.timeoutMs).toBe(300);
+  });
+});
+
+describe('the election timeout', () => {
+  it.for([
+    { seen: [300], apartMs: 2000, timeoutMs: 500 },
+    { seen: [200, 150, 300], apartMs: 300, timeoutMs: 800 },
+    { seen: [300, 300], apartMs: 299, timeoutMs: 500 },
+    { seen: [150, 150], apartMs: 199, timeoutMs: 500 },
+    { seen: [150, 300, 200], apartMs: 100, timeoutMs: 800 },
+    { seen: [125, 150, 150], apartMs: 100, timeoutMs: 500 },
+    { seen: [1500, 1500], apartMs: 2000, timeoutMs: 1500 },
+    { seen: [1501, 1501], apartMs: 2000, timeoutMs: 500 },
+  ])('is $timeoutMs ms after the delays $seen, $apartMs ms apart', ({ seen, apartMs, timeoutMs }) => {
+    const delays = new Delays(500);
+    for (const [at, ms] of seen.entries()) delays.note(ms, 1000 + at * apartMs, 40);
+    expect(delays.timeoutMs).toBe(timeoutMs);
+  });
+
+  it('forgets each delay after 30 seconds', () => {
+    const delays = new Delays(500);
+    for (const [at, ms] of [300, 250, 200].entries()) delays.note(ms, 1000 * (at + 1), 40);
+    for (const [nowMs, timeoutMs] of [
+      [30_999, 1000],
+      [31_000, 800],
+      [32_000, 500],
+    ] as const) {
+      delays.onRound(nowMs);
+      expect(delays.timeoutMs).toBe(timeoutMs);
+    }
+  });
+});
