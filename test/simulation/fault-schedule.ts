@@ -22,6 +22,8 @@ export interface FaultEvent {
 interface Kind {
   /** The probability that a seed has this kind of fault. */
   readonly share: number;
+  /** The same for an election storm; see `SHARE_IN_STORM` for the default. */
+  readonly stormShare?: number;
   /** Range of the mean gap between two of them; null: once, for the whole safety phase. */
   readonly gapMs: readonly [from: number, end: number] | null;
   readonly forMs: readonly [from: number, end: number];
@@ -34,6 +36,8 @@ const ms = (duration: number) => `${duration.toFixed(0)} ms`;
 const NEVER = [0, 0] as const;
 /** Number of later members that faults can hit. A fault does nothing to a member that has not joined. */
 const JOINERS = 2;
+/** Most faults last so long that a storm would choose nothing, so storms have fewer of them. */
+const SHARE_IN_STORM = 0.5;
 
 const KINDS = {
   loss: {
@@ -262,6 +266,41 @@ const KINDS = {
     inWords: ({ draw, amount, forMs }) =>
       `most disks (draw ${draw}) have room for ${amount.toFixed(0)} more bytes for ${ms(forMs)}`,
   },
+  campaign: {
+    share: 0,
+    stormShare: 1,
+    gapMs: [60, 300],
+    forMs: [20, 200],
+    amount: [1, 20],
+    inWords: ({ member, other, amount, forMs }) =>
+      `node ${member} campaigns, and the disk of node ${other} is ${amount.toFixed(0)} times slower for ${ms(forMs)}`,
+  },
+  coup: {
+    share: 0,
+    stormShare: 0.7,
+    gapMs: [100, 500],
+    forMs: [50, 400],
+    amount: [0, 80],
+    inWords: ({ member, amount, forMs }) =>
+      `the leader is cut off for ${ms(forMs)}, and node ${member} campaigns after ${ms(amount)}`,
+  },
+  damagedRestart: {
+    share: 0,
+    stormShare: 0.6,
+    gapMs: [100, 600],
+    forMs: [1, 40],
+    amount: [0, 6],
+    inWords: ({ member, amount, forMs, draw }) =>
+      `up to ${Math.floor(amount)} records of node ${member} rot (draw ${draw}), and it crashes for ${ms(forMs)}`,
+  },
+  powerCut: {
+    share: 0,
+    stormShare: 0.3,
+    gapMs: [400, 1500],
+    forMs: [1, 40],
+    amount: NEVER,
+    inWords: ({ forMs }) => `all nodes crash for ${ms(forMs)}`,
+  },
 } satisfies Record<string, Kind>;
 
 export type FaultKind = keyof typeof KINDS;
@@ -272,10 +311,10 @@ export const FAULT_KINDS = Object.keys(KINDS) as FaultKind[];
 export function drawSchedule(random: Random, mix: Mix): FaultEvent[] {
   const faults: FaultEvent[] = [];
   for (const kind of FAULT_KINDS) {
-    const { share, gapMs } = KINDS[kind];
+    const { share, stormShare = share * SHARE_IN_STORM, gapMs }: Kind = KINDS[kind];
     // Always drawn, even if unused, so that adding a kind does not change the others.
     const own = random.fork();
-    if (!own.chance(share)) continue;
+    if (!own.chance(mix.isStorm ? stormShare : share)) continue;
     const meanGapMs = gapMs === null ? Number.POSITIVE_INFINITY : own.between(gapMs[0], gapMs[1]);
     for (let atMs = gapMs === null ? 0 : own.gap(meanGapMs); atMs < mix.safetyMs; atMs += own.gap(meanGapMs))
       faults.push(drawOne(own, kind, { atMs, mix }));

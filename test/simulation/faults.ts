@@ -95,6 +95,9 @@ export class Faults {
       case 'transfer':
       case 'deafTransfer':
         return this.#transfer(fault);
+      case 'powerCut':
+        for (const one of this.#nodes.values()) if (one.isUp) one.crashAfter(0, fault.forMs);
+        return this.#world.count('powerCut');
       default:
         return node === undefined || !node.isUp ? undefined : this.#strike(node, fault);
     }
@@ -119,6 +122,15 @@ export class Faults {
         return node.strain.slowLoop(fault.amount, fault.forMs);
       case 'syncError':
         return node.crashAtNextSync(fault.forMs);
+      case 'campaign':
+        this.#nodes.get(fault.other)?.strain.slowDisk(fault.amount, fault.forMs);
+        return node.campaign();
+      case 'coup':
+        this.#cutOffLeader(fault);
+        return this.#world.after(fault.amount, () => node.campaign());
+      case 'damagedRestart':
+        this.#rot(node, fault);
+        return node.crashAfter(0, fault.forMs);
     }
   }
 

@@ -105,6 +105,14 @@ export class SeededNode extends SimulatedRuntime {
     this.#downForMs = downForMs;
   }
 
+  /** Starts phase 1 now, as after a transfer. Paxos must be safe whenever a voter does that. */
+  campaign(): void {
+    const status = this.status();
+    const from = status?.peers[0]?.member;
+    if (status === null || from === undefined || this.#world.isCalm) return;
+    this.receive(from, { kind: 'transferLeadership', ballot: status.promised });
+  }
+
   crashAtNextSync(downForMs: number): void {
     this.failNextSync();
     this.#downForMs = downForMs;
@@ -214,6 +222,7 @@ export class SeededNode extends SimulatedRuntime {
     switch (effect.kind) {
       case 'persist':
         checker.onPersist(this.member, effect.record);
+        if (effect.record.kind === 'promised' && this.held.count > 0) this.#world.count('ballotDuringSync');
         if (effect.record.kind === 'decided') this.#decidedApart = effect.record.upTo;
         this.#effort.onPersist(effect.record);
         return this.disk.write(effect.sequence, control.persists(effect.record) ? effect.record : null);
@@ -260,6 +269,8 @@ export class SeededNode extends SimulatedRuntime {
     if (control.reportsAll && message.kind === 'promise' && message.page === MORE_ON_REQUEST)
       return this.#reportAll(to, message);
     checker.onSend(this.member, message);
+    if (message.kind === 'promise' && !message.last && message.faulty.length > 0)
+      this.#world.count('faultyInEarlyPage');
     if (message.kind === 'prepare') checker.onProposer(message.ballot, this.member, this.life);
     network.send(this.member, to, message);
   }

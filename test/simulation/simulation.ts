@@ -2,7 +2,7 @@
  * One seed, one history. First the safety phase: clients, and the faults that the seed draws, while the checker watches
  * every step. Then the liveness phase: a quorum-connected core stabilizes, the rest of the world stays broken as it is,
  * and every request received by the core must end in bounded virtual time. Finally everything heals, and all nodes must
- * catch up.
+ * catch up. Even seeds are election storms (swarm.ts).
  */
 import { handleViolations, InvariantError } from '../../cluster-node/basics/invariant.ts';
 import type { Random } from '../../cluster-node/basics/random.ts';
@@ -17,7 +17,7 @@ import { Faults } from './faults.ts';
 import { kindOfChange } from './membership-changes.ts';
 import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS, SeededNode } from './node.ts';
 import { sizesMs } from './pace.ts';
-import { drawMix, type Mix } from './swarm.ts';
+import { drawMix, drawStorm, type Mix } from './swarm.ts';
 import { SeededWorld } from './world.ts';
 
 /** docs/internals/protocol.md explains this bound. */
@@ -52,8 +52,8 @@ export interface SimulationOptions {
   readonly only?: readonly number[] | null;
   /** Receives descriptions of protocol events and faults. */
   readonly listener?: ((line: string) => void) | null;
-  /** false keeps the history of a seed that was pinned without them: see SeededWorld. */
-  readonly hasHints?: boolean;
+  /** Keeps the history of a seed that was pinned without election storms and without hints (see SeededWorld). */
+  readonly isPlain?: boolean;
 }
 
 /** The faults that a seed draws, ascending in time. */
@@ -81,12 +81,13 @@ class Simulation {
   /** The most that a node has added to its timeouts since the faults ended, because of the delays before. */
   #extraPatienceMs = 0;
 
-  constructor(seed: number, { control = CORRECT, only = null, listener = null, hasHints = true }: SimulationOptions) {
+  constructor(seed: number, { control = CORRECT, only = null, listener = null, isPlain = false }: SimulationOptions) {
     this.#seed = seed;
-    this.#mix = drawMix(new Scheduler(seed).stream(SEED_STREAM));
+    const draw = seed % 2 === 0 && !isPlain ? drawStorm : drawMix;
+    this.#mix = draw(new Scheduler(seed).stream(SEED_STREAM));
     this.#world = new SeededWorld(seed, this.#mix, control);
     this.#world.trace.listener = listener;
-    this.#world.hasHints = hasHints;
+    this.#world.hasHints = !isPlain;
     this.#chance = this.#world.stream(CLIENT_STREAM);
     const { members } = this.#world.firstConfiguration;
     this.#nodes = new Map(members.map(({ memberSlot }) => [memberSlot, new SeededNode(this.#world, memberSlot)]));

@@ -45,6 +45,8 @@ export interface Mix {
   readonly lockTtlMs: number | null;
   /** null: size takes no time. */
   readonly pace: Pace | null;
+  /** Ballots change faster than disks sync: see `drawStorm`. */
+  readonly isStorm: boolean;
 }
 
 /** Much is written and may stay undecided: then sizes matter. */
@@ -87,5 +89,26 @@ export function drawMix(random: Random): Mix {
   const load = pace !== null && random.chance(0.3) ? HEAVY : {};
   // Not drawn either, for the same reason.
   const nearMs = mix.fetchMsMean === 50 ? 10 : 0;
-  return { ...mix, ...load, pace, offersSnapshots: random.chance(0.4), nearMs };
+  return { ...mix, ...load, pace, offersSnapshots: random.chance(0.4), nearMs, isStorm: false };
+}
+
+/**
+ * An election storm: a short history in which ballots change while syncs are under way, nodes restart within one
+ * campaign, and a page or batch holds only a few entries. Other mixes spend most of their time under a stable leader.
+ */
+export function drawStorm(random: Random): Mix {
+  return {
+    ...drawMix(random),
+    isStorm: true,
+    memberCount: random.pick([3, 3, 3, 5]),
+    delayMsMean: random.pick([0.2, 1, 5]),
+    syncMsMean: random.pick([1, 5, 15, 30]),
+    proposeGapMs: random.pick([20, 60]),
+    readGapMs: random.pick([20, 100]),
+    maxValueBytes: random.pick([0, 40]),
+    maxBatchBytes: random.pick([16, 64, 256, 2048]),
+    safetyMs: random.between(1000, 2500),
+    lockTtlMs: null,
+    pace: null,
+  };
 }

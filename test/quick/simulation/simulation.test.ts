@@ -1,40 +1,51 @@
 import { describe, expect, it } from 'vitest';
 import { EventHeap } from '../../../cluster-node/simulator/event-heap.ts';
+import { CONTROLS } from '../../simulation/controls.ts';
 import { SeedRunner } from '../../simulation/seeds.ts';
 import { simulate } from '../../simulation/simulation.ts';
 
-const SEEDS = 80;
-/** Some seeds from here on have disks that lose data while members change. */
-const FIRST_SEED = 121;
+/** Small groups report a bug early, and let the mutation tests run only the groups that reach a mutant. */
+const GROUP = 25;
+
+/** Every second seed from `first` on, in groups. */
+function groups(first: number, count: number): [first: number, last: number][] {
+  const firsts = Array.from({ length: count / GROUP }, (_, at) => first + 2 * GROUP * at);
+  return firsts.map((seed) => [seed, seed + 2 * (GROUP - 1)]);
+}
+
+/** Fails at the first violation. Returns how often each thing happened, since a history without faults proves little. */
+function expectSafe([first, last]: [number, number]): Record<string, number> {
+  const seen: Record<string, number> = {};
+  for (let seed = first; seed <= last; seed += 2) {
+    const { violation, faults, readsAnswered, acknowledged } = simulate(seed);
+    expect(violation, `replay: npm run sim -- --seeds 1 --seed ${seed}`).toBeNull();
+    const total = (...kinds: string[]) => kinds.reduce((sum, kind) => sum + (faults[kind] ?? 0), 0);
+    const changes = total('addLearner', 'promote', 'remove', 'setQuorums');
+    const losingAndChanging = Math.min(total('bitRot', 'lostWrite', 'lostDisk'), total('promote', 'remove'));
+    for (const [kind, count] of Object.entries({ ...faults, readsAnswered, acknowledged, changes, losingAndChanging }))
+      seen[kind] = (seen[kind] ?? 0) + count;
+  }
+  expect(seen['readsAnswered']).toBeGreaterThan(GROUP * 20);
+  expect(seen['acknowledged']).toBeGreaterThan(GROUP * 20);
+  return seen;
+}
 
 describe('the simulator', () => {
-  it(`finds no violation in ${SEEDS} seeds, in some of which disks lose things while members change`, () => {
-    let losingAndChanging = 0;
-    let changes = 0;
-    let reads = 0;
-    let offers = 0;
-    for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
-      const { violation, faults, readsAnswered } = simulate(seed);
-      expect(violation, `replay: npm run sim -- --seeds 1 --seed ${seed}`).toBeNull();
-      const {
-        bitRot = 0,
-        lostWrite = 0,
-        lostDisk = 0,
-        addLearner = 0,
-        promote = 0,
-        remove = 0,
-        setQuorums = 0,
-      } = faults;
-      changes += addLearner + promote + remove + setQuorums;
-      reads += readsAnswered;
-      offers += faults['offeredSnapshot'] ?? 0;
-      if (bitRot + lostWrite + lostDisk > 0 && promote + remove > 0) losingAndChanging += 1;
-    }
-    expect(losingAndChanging).toBeGreaterThan(0);
-    // Histories in which nothing changes would prove nothing.
-    expect(changes).toBeGreaterThan(SEEDS / 2);
-    expect(reads).toBeGreaterThan(SEEDS * 20);
-    expect(offers).toBeGreaterThan(0);
+  it.for(groups(2, 600))('finds no violation in the election storms of the even seeds %i to %i', (seeds) => {
+    const seen = expectSafe(seeds);
+    expect(seen['ballotDuringSync']).toBeGreaterThan(GROUP);
+    expect(seen['faultyInEarlyPage']).toBeGreaterThan(0);
+  });
+
+  it.for(groups(201, 200))('finds no violation in the odd seeds %i to %i', (seeds) => {
+    expect(expectSafe(seeds)['changes']).toBeGreaterThan(0);
+  });
+
+  it('finds no violation in the odd seeds 101 to 199, in which disks lose data while members change', () => {
+    const seen = expectSafe([101, 199]);
+    expect(seen['changes']).toBeGreaterThan(25);
+    expect(seen['losingAndChanging']).toBeGreaterThan(0);
+    expect(seen['offeredSnapshot']).toBeGreaterThan(0);
   });
 
   it.for([
@@ -45,8 +56,36 @@ describe('the simulator', () => {
     { seed: 40_981, only: [0, 1, 2, 59, 60, 69, 86, 87], about: 'reads that wait for a leader with a backlog' },
     { seed: 200_806, only: [0, 1, 4, 6, 13, 17, 18, 28, 29, 36, 58, 61], about: 'a full disk under a stop entry' },
   ])('sees the cluster come back after $about', ({ seed, only }) => {
-    expect(simulate(seed, { only, hasHints: false }).violation).toBeNull();
+    expect(simulate(seed, { only, isPlain: true }).violation).toBeNull();
   });
+
+  it.for([
+    ['accepts below its promise', 2, 'entries are accepted only under the promised ballot', 'accepted under promise'],
+    [
+      'shares ballots with another member',
+      3,
+      'a node campaigns only with its own ballots',
+      'a ballot is used in one life',
+    ],
+    ['prepares before durable', 1, 'a ballot is durable before it is used', 'durable before sent'],
+    ['promises before durable', 1, 'a ballot is durable before it is used', 'durable before sent'],
+    ['accepts before durable', 1, 'only durable entries are acknowledged', 'durable before sent'],
+    ['counts itself before durable', 2, 'only durable entries are acknowledged', 'decided is chosen'],
+    ['does not write down what it learned', 1, 'a decided value is in the log', 'durable before sent'],
+    [
+      'counts what is decided for a leader that it has left',
+      23,
+      'a node proposes and votes only under its promised ballot',
+      'accepted is of this ballot',
+    ],
+  ] as const)(
+    'sees a node that %s stop itself, and finds the bug without that too',
+    ([name, seed, assertion, check]) => {
+      const control = CONTROLS[name];
+      expect(simulate(seed, { control, keepsAssertions: true }).violation?.invariant).toBe(assertion);
+      expect(simulate(seed, { control }).violation?.invariant).toBe(check);
+    },
+  );
 
   it('gives the same history for the same seed, in another thread too, and another for another seed', async () => {
     const hashes = [1, 2, 3].map((seed) => simulate(seed).traceHash);

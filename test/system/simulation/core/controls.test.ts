@@ -6,38 +6,34 @@ import { faultsOf, type Outcome, simulate } from '../../../simulation/simulation
 
 const CONTROL_SEEDS = 90;
 /** These controls need more seeds than that; `npm run sim -- --controls` finds them. */
-const RARE: readonly ControlName[] = [
-  'binds the lowest ballot',
-  'votes with an empty disk after a lost one',
-  'saves the decided slot apart from the log',
-  'overlooks a missing page of a promise',
-  'takes a damaged record for an empty slot',
-  'counts a lost value as none',
-  'reads without a round',
-  'reads on the strength of an earlier round',
-  'leaves the configuration out of a snapshot',
-  'ends a lease that was renewed since',
-  'counts by the quorums of the configuration before',
-  'answers each prepare with everything',
-];
+const RARE: readonly ControlName[] = ['ends a lease that was renewed since', 'answers each prepare with everything'];
 /** The search begins at the seed that last caught the control, if that was a late one. */
 const BEGINS_AT: ReadonlyMap<string, number> = new Map([
+  ['binds the lowest ballot', 55],
+  ['overlooks a missing page of a promise', 88],
   ['proposes before it learned what is decided', 23],
   ['believes a notice about any ballot', 11],
-  ['counts what is decided for a leader that it has left', 12],
+  ['counts what is decided for a leader that it has left', 23],
+  ['proposes past a stop entry', 25],
   ['counts a learner as a voter', 23],
-  ['takes a torn record for a whole one', 16],
-  ['takes a misdirected record for good', 336],
+  ['counts by the quorums of the configuration before', 23],
+  ['takes a damaged record for an empty slot', 10],
+  ['counts a lost value as none', 36],
+  ['takes a torn record for a whole one', 14],
+  ['takes a misdirected record for good', 10],
   ['does not check digests', 11],
   ['leaves the sessions out of a snapshot', 98],
   ['takes a snapshot for one of the next slot', 11],
-  ['trims the log above the snapshot', 47],
-  ['forgets its promise when the log is trimmed', 407],
-  ['reads past what earlier leaders decided', 23],
+  ['leaves the configuration out of a snapshot', 28],
+  ['trims the log above the snapshot', 28],
+  ['forgets its promise when the log is trimmed', 426],
+  ['reads past what earlier leaders decided', 14],
+  ['reads without a round', 23],
+  ['reads on the strength of an earlier round', 244],
   ['ends leases by a clock that runs twice as fast', 29],
-  ['leaves the leases out of a snapshot', 68],
+  ['leaves the leases out of a snapshot', 109],
   ['never tells a follower to stop', 27],
-  ['writes again for a retried request', 71],
+  ['writes again for a retried request', 68],
 ]);
 /** These controls break liveness only: the cluster does not recover in time. */
 const ONLY_SLOW: ReadonlySet<string> = new Set(['never tells a follower to stop']);
@@ -64,6 +60,7 @@ describe('negative controls', () => {
       if (violation?.invariant !== 'liveness' || ONLY_SLOW.has(name)) caught = violation;
     }
     expect(caught).not.toBeNull();
+    expect(caught?.invariant).not.toBe('no exception');
   });
 });
 
