@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { coreParts } from '../simulator/under-test/core-parts.ts';
-import { entry, HIGH, LOW, MID, OPTIONS, voters } from '../simulator/under-test/lone-core.ts';
+import { entry, HIGH, LoneCore, LOW, MID, OPTIONS, voters } from '../simulator/under-test/lone-core.ts';
 import { Acceptor } from './acceptor.ts';
 
 /** A node that has decided slot 1 and accepted slot 3. Of its three records, only the promise is durable. */
@@ -52,4 +52,16 @@ it.for<[string, (node: ReturnType<typeof parts>) => void]>([
 ])('reports: %s', ([diagnosis, mistake]) => {
   const node = parts();
   expect(() => mistake(node)).toThrow(diagnosis);
+});
+
+it.for([
+  ['a ballot is durable before it is used', { waitsForDisk: () => false }],
+  ['a node campaigns only with its own ballots (ballot=', { nextBallot: () => LOW }],
+  ['only durable entries are acknowledged', { ownCount: (_: number, received: number) => received }],
+] as const)('stops a core with a broken rule: %s', ([diagnosis, broken]) => {
+  expect(() => {
+    const node = new LoneCore({}, {}, broken).lead();
+    node.propose(1);
+    node.accepted(2, 1);
+  }).toThrow(diagnosis);
 });

@@ -28,3 +28,13 @@ describe('quorums', () => {
     expect(quorumsOfSize([1, 2, 3, 4], 3, 2).phase2UpTo((member) => member)).toBe(3);
   });
 });
+
+it.for([
+  [0, 4],
+  [4, 0],
+  [4, 1],
+  [1, 4],
+  [1, 2],
+] as const)('refuses quorums of %i and %i of three members', ([phase1, phase2]) => {
+  expect(() => quorumsOfSize([1, 2, 3], phase1, phase2)).toThrow(RangeError);
+});

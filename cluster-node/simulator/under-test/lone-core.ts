@@ -5,6 +5,7 @@ import { type Configuration, encodeConfiguration, firstConfiguration } from '../
 import type { CatchUpEntries, Entry, Heartbeat, PeerMessage, PromiseMessage } from '../../contract/peer.ts';
 import { PaxosCore } from '../../paxos/core.ts';
 import type { CoreOptions, Effect, Input, RecoveredState } from '../../paxos/interface.ts';
+import { PAXOS_RULES, type PaxosRules } from '../../paxos/rules.ts';
 import { exampleMember } from '../example-member.ts';
 import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS, TICK_MS } from './stepped-cluster.ts';
 
@@ -93,10 +94,14 @@ export class LoneCore {
   /** The sequence of its latest heartbeat. */
   round = 0;
 
-  constructor(recovered: Partial<RecoveredState> = {}, options: Partial<CoreOptions> = {}) {
+  constructor(
+    recovered: Partial<RecoveredState> = {},
+    options: Partial<CoreOptions> = {},
+    broken: Partial<PaxosRules> = {},
+  ) {
     const promised = Math.max(0, ...(recovered.accepted ?? []).map(({ ballot }) => ballot));
     const state = { promised, decidedUpTo: 0, accepted: [], faulty: [], ...recovered };
-    this.core = new PaxosCore({ ...OPTIONS, ...options }, state);
+    this.core = new PaxosCore({ ...OPTIONS, ...options }, state, { ...PAXOS_RULES, ...broken });
   }
 
   get status() {
