@@ -100,13 +100,15 @@ export class LogComparison {
     if (peer !== undefined) peer.wasHeard = true;
   }
 
-  /** Whether the core may have this message. Entries are taken only from a node that was compared. */
+  /** Whether the core may have this message. Entries and read slots are taken only from a node that was compared. */
   admits(from: MemberSlot, message: PeerMessage): boolean {
     const peer = this.#peers.get(from);
     if (peer === undefined) return false;
     peer.wasHeard = true;
     if (peer.differs || this.isApart) return false;
     if (message.kind === 'catchUpEntries') return peer.isCompared && this.#isOnLeadersSide(peer);
+    // A slot of another log says nothing about this one. The origin repeats the read.
+    if (message.kind === 'readIndexReply') return peer.isCompared || message.readSlot === null;
     return peer.isCompared || !('entries' in message) || (message.kind === 'accept' && message.entries.length === 0);
   }
 

@@ -6,11 +6,11 @@ import { simulateForgetting } from '../../../simulation/forgetting/simulate-forg
 const SEEDS = 15;
 /** These bugs show only in a race. `npm run sim -- --forgetting --controls` says where, if a change moves them. */
 const FIRST_SEEDS: Partial<Record<string, number>> = {
-  'does not confirm under a new leader': 31,
+  'does not confirm under a new leader': 148,
   'does not compare when idle': 84,
 };
-/** A node has accepted what another's decided log contradicts; one against one. */
-const RARE_SEEDS = [101, 32];
+/** A node has accepted what another's decided log contradicts; one against one; a read just as a partition heals. */
+const RARE_SEEDS = [101, 32, 5243];
 
 describe('simulated disks that forget', () => {
   it('let no replica serve that differs, are named, and raise no false alarm', () => {
