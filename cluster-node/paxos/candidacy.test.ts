@@ -240,3 +240,8 @@ describe('a slot that a disk has lost', () => {
     expect(node.promise(3, { entries: [entry(1, LOW)] }).written[0]).toBe('v1');
   });
 });
+
+it('uses its own copy of a reported entry without reading the other', () => {
+  const node = candidate({ accepted: [entry(1, LOW)] });
+  expect(node.promise(2, { entries: [{ ...entry(1, LOW), value: Buffer.from('corrupt') }] }).written).toEqual(['v1']);
+});

@@ -157,3 +157,10 @@ describe('a snapshot', () => {
     expect(node.status).toMatchObject({ configuration: voters(5, 3), appliedUpTo: 5, decidedUpTo: 6, acceptedUpTo: 7 });
   });
 });
+
+it('keeps asking the only peer that is ahead, although it has failed', () => {
+  const node = new LoneCore();
+  node.run(10, [2], leading(LOW, 5));
+  node.catchUp(2, [], { decidedUpTo: 5 });
+  expect(node.run(300, [3]).sent('catchUpRequest')).toMatchObject([{ to: 2 }]);
+});
