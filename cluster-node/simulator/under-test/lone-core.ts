@@ -46,7 +46,7 @@ export function heartbeat(fields: Partial<Heartbeat> = {}): Heartbeat {
 }
 
 /** The effects of one or more steps. */
-export class Effects {
+class Effects {
   readonly all: readonly Effect[];
 
   constructor(all: readonly Effect[]) {
