@@ -4,7 +4,7 @@ import { access, chmod, constants, lstat, mkdir, open, readdir, rm, stat, statfs
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type NamedBackup, NOTE_ENDING, readBackupName } from '../contract/backups.ts';
-import { renameDurably, syncFolder } from '../storage/files.ts';
+import { makeFolder, renameDurably, syncFolder } from '../storage/files.ts';
 import { type Bytes, isInRange, type NameRange, type Store } from './store.ts';
 
 const BYTES_PER_MS = 32 * 1024;
@@ -41,6 +41,12 @@ export class FolderStore implements Store {
   constructor(path: string, keepFreeBytes = 0) {
     this.location = path;
     this.#keepFreeBytes = keepFreeBytes;
+  }
+
+  /** Durably creates the store's folder, unless it exists. */
+  async create(): Promise<void> {
+    await makeFolder(this.location);
+    await syncFolder(dirname(this.location));
   }
 
   names(): Promise<string[]> {
@@ -91,11 +97,12 @@ export class FolderStore implements Store {
       await mkdir(folder);
       // Like the store, because the nodes' users may have different ids on their hosts.
       await chmod(folder, (await stat(this.location)).mode);
-      await syncFolder(this.location);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
     }
     if (!(await lstat(folder)).isDirectory()) throw new Error(`${folder} is not a folder; move it away`);
+    // Also if the folder exists: the job that created it may have been killed before this sync.
+    await syncFolder(this.location);
   }
 
   async #checkRoom(): Promise<void> {

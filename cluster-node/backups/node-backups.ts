@@ -1,6 +1,6 @@
 /** Connects the keeper and the shipper to a running node: its disk, its state, the other members and its duties. */
 import { existsSync } from 'node:fs';
-import { mkdir, stat, statfs } from 'node:fs/promises';
+import { stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TLSSocket } from 'node:tls';
@@ -252,13 +252,9 @@ export class NodeBackups {
     return { keepFreeBytes, spareBytes: bavail * bsize - keepFreeBytes };
   }
 
-  /** Not recursive: if the data folder is gone, the node is being removed. */
   async #prepared(): Promise<{ folder: string; keepFreeBytes: number }> {
-    const folder = this.#own.location;
-    await mkdir(folder, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
-      if (error.code !== 'EEXIST') throw error;
-    });
-    return { folder, keepFreeBytes: (await this.#disk()).keepFreeBytes };
+    await this.#own.create();
+    return { folder: this.#own.location, keepFreeBytes: (await this.#disk()).keepFreeBytes };
   }
 
   async #take({ recipients = [] }: Policy): Promise<BackupNote> {

@@ -1,8 +1,10 @@
 /** Writes a machine as the snapshot file that a generation begins with. */
 import { createHash } from 'node:crypto';
 import { open } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import type { Salvaged } from '../contract/salvage.ts';
 import type { MachineSnapshot } from '../machine/snapshot-view.ts';
+import { syncFolder } from '../storage/files.ts';
 import { SnapshotEncoder } from '../storage/snapshot-file.ts';
 
 /** The file is durable when this resolves. */
@@ -26,6 +28,7 @@ export async function writeSeedFile(view: MachineSnapshot, path: string): Promis
     await write(bytes);
     await writing;
     await file.sync();
+    await syncFolder(dirname(path));
     return { slot, sha256: hash.digest('hex'), bytes: info.fileBytes };
   } finally {
     await file.close();

@@ -1,6 +1,8 @@
 /** Appends lines to the files of one track. Lines that the disk does not accept wait in memory, up to a limit. */
 import { appendFileSync } from 'node:fs';
-import { appendFile, mkdir, rm, stat, statfs } from 'node:fs/promises';
+import { appendFile, rm, stat, statfs } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { makeFolder, syncFolder } from '../storage/files.ts';
 import { FILE_BYTES, fileNumbers, filePath, keptFiles, type Track } from './format.ts';
 
 /** About 15 minutes of one-second samples. Beyond it the oldest lines are dropped. */
@@ -17,7 +19,7 @@ export class TrackWriter {
   readonly #waiting: Buffer[] = [];
   #waitingBytes = 0;
   /** null: the folder must be scanned first. */
-  #file: { readonly path: string; bytes: number } | null = null;
+  #file: { readonly path: string; bytes: number; isNameSynced?: boolean } | null = null;
   #isSynced = true;
 
   constructor(folder: string, track: Track) {
@@ -43,6 +45,11 @@ export class TrackWriter {
         this.#file = await this.#fileWithRoom(batch.length);
       await appendFile(this.#file.path, batch, { mode: 0o600, flush: sync });
       this.#file.bytes += batch.length;
+      if (sync && !this.#file.isNameSynced) {
+        await syncFolder(this.#folder);
+        await syncFolder(dirname(this.#folder));
+        this.#file.isNameSynced = true;
+      }
     } catch (error) {
       this.#file = null;
       throw error;
@@ -66,10 +73,7 @@ export class TrackWriter {
 
   async #fileWithRoom(wantedBytes: number): Promise<{ path: string; bytes: number }> {
     const pathOf = (number: number) => filePath(this.#folder, this.#track, number);
-    // Not recursive: a data folder that was moved away must not come back.
-    await mkdir(this.#folder, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
-      if (error.code !== 'EEXIST') throw error;
-    });
+    await makeFolder(this.#folder);
     const numbers = await fileNumbers(this.#folder, this.#track);
     const newest = numbers.at(-1);
     if (newest !== undefined) {

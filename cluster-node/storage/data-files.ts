@@ -1,11 +1,11 @@
 /** The files without which a node cannot start: finds those that were lost while it runs, and writes the small ones again. */
-import { type FileHandle, mkdir, open } from 'node:fs/promises';
+import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeBirth } from './birth.ts';
 import { DataMismatchError } from './errors.ts';
 import type { FileLock } from './file-lock.ts';
 import { FileWatch, type LostFile, statOf, type WatchedFile } from './file-watch.ts';
-import { syncFolder, writeFileDurably } from './files.ts';
+import { makeFolder, syncFolder, writeFileDurably } from './files.ts';
 import { lockDataFolder } from './lock.ts';
 import { LOG_FOLDER, MARK_FILE, segmentFile } from './log/commands.ts';
 import { newMark } from './log/mark.ts';
@@ -133,11 +133,4 @@ export class DataFiles {
       files.push({ path: join(dataDir, segmentFile(segment)), sizeBytes, isInUse: segment >= written });
     return snapshot === null ? files : [...files, snapshot];
   }
-}
-
-/** Not recursive: if the folders above are gone too, the node is being removed. */
-async function makeFolder(path: string): Promise<void> {
-  await mkdir(path, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== 'EEXIST') throw error;
-  });
 }

@@ -5,6 +5,7 @@
  */
 import { closeSync, fsyncSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
+import { syncFolderSync } from './files.ts';
 
 const NOTE = 'disk-failed';
 /** Two failures further apart than this count as unrelated. */
@@ -28,6 +29,7 @@ export function noteDiskFailure(dataDir: string, nowUnixMs: number): boolean {
   } finally {
     closeSync(note);
   }
+  syncFolderSync(dataDir);
   return false;
 }
 

@@ -1,6 +1,6 @@
 /** Helpers for files that must survive a power cut: sync the contents, then create the name, then sync its folder. */
 import { closeSync, fsyncSync, openSync, readSync, renameSync, writeFileSync } from 'node:fs';
-import { type FileHandle, open, rename, rm } from 'node:fs/promises';
+import { type FileHandle, mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
 /** Makes names created, renamed or removed in this folder durable. */
@@ -10,6 +10,39 @@ export async function syncFolder(path: string): Promise<void> {
     await handle.sync();
   } finally {
     await handle.close();
+  }
+}
+
+/** Like `syncFolder`, for a caller that must not yield. */
+export function syncFolderSync(path: string): void {
+  const folder = openSync(path, 'r');
+  try {
+    fsyncSync(folder);
+  } finally {
+    closeSync(folder);
+  }
+}
+
+/** Makes the path to a new folder durable. Skips ancestors that this user cannot read, or that do not support syncs. */
+export async function syncAncestors(path: string): Promise<void> {
+  for (let child = path; dirname(child) !== child; child = dirname(child))
+    await syncFolder(dirname(child)).catch((error: NodeJS.ErrnoException) => {
+      if (error.code === 'EIO') throw error;
+    });
+}
+
+/** Creates the folder unless it exists. Not recursive: if the folders above are gone, the node is being removed. */
+export async function makeFolder(path: string): Promise<void> {
+  await mkdir(path, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EEXIST') throw error;
+  });
+}
+
+/** Removes the files in order, so that a power cut cannot bring back an earlier file without the later ones. */
+export async function removeDurably(paths: readonly string[]): Promise<void> {
+  for (const path of paths) {
+    await rm(path, { force: true });
+    await syncFolder(dirname(path));
   }
 }
 
@@ -51,13 +84,7 @@ export function replaceFileSync(
 ): void {
   writeFileSync(`${path}.tmp`, contents, { mode, flush: isDurable });
   renameSync(`${path}.tmp`, path);
-  if (!isDurable) return;
-  const folder = openSync(dirname(path), 'r');
-  try {
-    fsyncSync(folder);
-  } finally {
-    closeSync(folder);
-  }
+  if (isDurable) syncFolderSync(dirname(path));
 }
 
 /** Replaces `path` atomically and durably. */
@@ -108,8 +135,9 @@ export async function createZeroed(path: string, sizeBytes: number): Promise<voi
   const handle = await open(path, 'w', 0o600);
   try {
     for (let at = 0; at < sizeBytes; at += ZEROS.length) {
+      // In steps, so that the log's writes never wait behind a whole segment.
+      if (at > 0) await handle.datasync();
       await writeFully(handle, ZEROS.subarray(0, sizeBytes - at), at);
-      await handle.datasync();
     }
     await handle.sync();
   } catch (error) {

@@ -7,13 +7,13 @@
  * command is retried until it succeeds, and nothing counts as durable meanwhile.
  */
 import { constants } from 'node:fs';
-import { open, rm } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { open } from 'node:fs/promises';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DiskGate } from './disk-gate.ts';
 import { DiskThread } from './disk-thread.ts';
 import { isMissing, isNoSpace, isOutOfDescriptors, LogClosedError } from './errors.ts';
-import { createZeroed, syncFolder, writeFully } from './files.ts';
+import { createZeroed, removeDurably, writeFully } from './files.ts';
 import type { DiskCommand, LogLane } from './log/commands.ts';
 import type { EntryIndex } from './log/entry-index.ts';
 import { type AppendedRecord, LogPlanner } from './log/planner.ts';
@@ -236,10 +236,7 @@ export class LogDriver {
 
   async #once(command: DiskCommand): Promise<number | undefined> {
     if (command.kind === 'remove') {
-      for (const file of command.files) {
-        await rm(join(this.#dataDir, file), { force: true });
-        await syncFolder(dirname(join(this.#dataDir, file)));
-      }
+      await removeDurably(command.files.map((file) => join(this.#dataDir, file)));
       return undefined;
     }
     if (command.kind === 'write' && command.lane === 'log') return this.#thread.write(command, this.#isAwaited);

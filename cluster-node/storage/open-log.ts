@@ -1,14 +1,13 @@
 /** Reads the log's files at a start, and prepares them for writing. */
-import { open, readdir, readFile, rm } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { open, readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { Slot } from '../contract/ballot.ts';
 import { DataDamagedError, WHEN_REPLACED } from './errors.ts';
-import { readInto, syncFolder, writeFully } from './files.ts';
+import { readInto, removeDurably, syncFolder, writeFully } from './files.ts';
 import { LOG_FOLDER, MARK_FILE, segmentFile, segmentOf } from './log/commands.ts';
 import { decodeMark, type Mark } from './log/mark.ts';
 import { type RecoveredLog, recoverLog, type Settle } from './log/scan.ts';
 import { recoverUnsealed, type Sealed, type SealedFiles } from './log/sealed.ts';
-import { productSizes } from './sizes.ts';
 
 export interface OpenedLog {
   readonly log: RecoveredLog;
@@ -17,8 +16,8 @@ export interface OpenedLog {
 }
 
 /** For a folder that has a superblock. Throws DataDamagedError if a vote may be lost, and changes nothing then. */
-export async function openLog(dataDir: string, salt: number, snapshotSlot: Slot): Promise<OpenedLog> {
-  const options = { salt, mark: await readMark(dataDir, salt), segmentBytes: productSizes.segmentBytes };
+export async function openLog(dataDir: string, { salt, snapshotSlot, segmentBytes }: { salt: number; snapshotSlot: Slot; segmentBytes: number }): Promise<OpenedLog> {
+  const options = { salt, mark: await readMark(dataDir, salt), segmentBytes };
   // One buffer for all segments: touching new pages costs as much as reading the log.
   const memory = Buffer.allocUnsafeSlow(options.segmentBytes + 1);
   const pathOf = (segment: number) => join(dataDir, segmentFile(segment));
@@ -29,7 +28,7 @@ export async function openLog(dataDir: string, salt: number, snapshotSlot: Slot)
   };
   const opened = recoverUnsealed(files, options, snapshotSlot) ?? { log: recoverLog(files, options), sealed: null };
   if (opened.log.amnesia !== null) throw amnesiac(dataDir, opened.log);
-  await settle(dataDir, opened.log.settle);
+  await settle(dataDir, opened.log);
   return opened;
 }
 
@@ -65,12 +64,19 @@ function amnesiac(dataDir: string, { amnesia, damages }: RecoveredLog): DataDama
 }
 
 /**
- * Zeros a torn tail and syncs the records before it: a process that was killed may have left them in the page cache
- * only.
+ * Zeros a torn tail, and syncs what a killed process may have left in the page cache only: the last records, the
+ * prepared segment, and the names of created or removed segments.
  */
-async function settle(dataDir: string, { file, offset, zeroBytes, sizeBytes, remove }: Settle): Promise<void> {
-  const path = join(dataDir, file);
-  const handle = await open(path, 'r+');
+async function settle(dataDir: string, log: RecoveredLog): Promise<void> {
+  const { segment, readySegment } = log.position;
+  await settleSegment(dataDir, log.settle);
+  if (readySegment > segment) await settleSegment(dataDir, { ...log.settle, file: segmentFile(readySegment), zeroBytes: 0 });
+  await syncFolder(join(dataDir, LOG_FOLDER));
+  await removeDurably(log.settle.remove.map((file) => join(dataDir, file)));
+}
+
+async function settleSegment(dataDir: string, { file, offset, zeroBytes, sizeBytes }: Settle): Promise<void> {
+  const handle = await open(join(dataDir, file), 'r+');
   try {
     const { size } = await handle.stat();
     await writeFully(handle, Buffer.alloc(zeroBytes), offset);
@@ -79,6 +85,4 @@ async function settle(dataDir: string, { file, offset, zeroBytes, sizeBytes, rem
   } finally {
     await handle.close();
   }
-  for (const unused of remove) await rm(join(dataDir, unused), { force: true });
-  await syncFolder(dirname(path));
 }

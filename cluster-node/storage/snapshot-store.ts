@@ -80,6 +80,8 @@ export async function openSnapshotStore(options: SnapshotStoreOptions): Promise<
   await mkdir(folder, { recursive: true, mode: 0o700 });
   await rm(join(folder, TEMPORARY), { force: true });
   await syncFolder(options.dataDir);
+  // A killed process may have renamed a snapshot without syncing the name, and this one may trim the log up to it.
+  await syncFolder(folder);
   return new SnapshotStore(folder, options);
 }
 

@@ -6,12 +6,14 @@ import { crc32 } from 'node:zlib';
 import type { Entry } from '../contract/peer.ts';
 import type { DurableRecord } from '../paxos/interface.ts';
 import { segmentOf } from './log/commands.ts';
-import { openStorage, type Storage } from './storage.ts';
+import { openStorage, type Storage, type StorageOptions } from './storage.ts';
 
 const identity = { clusterId: 'c-test0001', nodeId: 'n-test0001', memberSlot: 1 };
 
+export const smallSizes = { segmentBytes: 4096, batchBytes: 1024 };
+
 /** A storage that reports when a sequence is durable. */
-export async function open(dataDir: string, snapshotSlot = 0) {
+export async function open(dataDir: string, snapshotSlot = 0, options: Partial<StorageOptions> = {}) {
   let durableUpTo = 0;
   let waiting: { sequence: number; resolve: () => void }[] = [];
   const stalls: boolean[] = [];
@@ -32,6 +34,7 @@ export async function open(dataDir: string, snapshotSlot = 0) {
         throw error;
       },
     },
+    ...options,
   });
   const write = (...records: DurableRecord[]): Promise<void> => {
     storage.append(records.map((record) => ({ sequence: ++sequence, record })));

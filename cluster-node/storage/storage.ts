@@ -19,13 +19,14 @@ import { checkBirth, readBirth, writeBirth } from './birth.ts';
 import { DataFiles } from './data-files.ts';
 import { DataDamagedError, DataMismatchError, WHEN_REPLACED } from './errors.ts';
 import { checkDataFolder } from './folder-check.ts';
-import { createZeroed, writeFileDurably } from './files.ts';
+import { createZeroed, syncAncestors, syncFolder, writeFileDurably } from './files.ts';
 import { HeldReader } from './held-reader.ts';
 import { lockDataFolder } from './lock.ts';
 import { LOG_FOLDER, MARK_FILE, segmentFile } from './log/commands.ts';
 import type { Damage } from './log/damage.ts';
 import { newMark } from './log/mark.ts';
 import type { AppendedRecord } from './log/planner.ts';
+import type { LogSizes } from './log/position.ts';
 import { saltOf } from './log/record.ts';
 import type { RecoveredLog } from './log/scan.ts';
 import { endOfUse } from './log/segment-scan.ts';
@@ -44,6 +45,8 @@ export interface StorageOptions {
   readonly events: LogEvents;
   /** Segments that a snapshot of this slot covers are left to `Storage.sealed`. */
   readonly snapshotSlot?: Slot;
+  /** Default: `productSizes`. A log must always be opened with the same segment size. */
+  readonly sizes?: LogSizes;
 }
 
 /**
@@ -51,7 +54,7 @@ export interface StorageOptions {
  * system's error (ENOSPC, EACCES, EIO).
  */
 export async function openStorage(options: StorageOptions): Promise<Storage> {
-  const { dataDir, birthPath, events } = options;
+  const { dataDir, birthPath, events, snapshotSlot = 0, sizes = productSizes } = options;
   await mkdir(dataDir, { recursive: true, mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'EEXIST' && error.code !== 'ENOTDIR') throw error;
     throw new DataMismatchError(
@@ -63,10 +66,10 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
   checkDataFolder(dataDir, birthPath);
   const lock = lockDataFolder(dataDir);
   try {
-    const superblock = await openIdentity(options);
-    const { log, sealed } = await openLog(dataDir, saltOf(superblock.incarnation), options.snapshotSlot ?? 0);
+    const superblock = await openIdentity(options, sizes);
+    const { log, sealed } = await openLog(dataDir, { salt: saltOf(superblock.incarnation), snapshotSlot, ...sizes });
     const { position, index } = log;
-    const driver = new LogDriver({ dataDir, events, position, index, ...productSizes });
+    const driver = new LogDriver({ dataDir, events, position, index, ...sizes });
     const files = await DataFiles.open({ dataDir, birthPath, superblock, driver, lock });
     return new Storage({ dataDir, superblock, files, driver, log, sealed });
   } catch (error) {
@@ -163,7 +166,7 @@ export class Storage {
 
   /** Size of all segments, preallocated space included. */
   get dataBytes(): number {
-    return this.#driver.planner.segments.length * productSizes.segmentBytes;
+    return this.#driver.planner.segments.length * this.#driver.planner.segmentBytes;
   }
 
   /** According to the log, a snapshot covers everything up to this slot; 0 before the first snapshot. */
@@ -181,7 +184,7 @@ export class Storage {
     const from = this.#roughPlace(fromSlot);
     const to = this.#roughPlace(toSlot);
     if (from === null || to === null) return 0;
-    return Math.max(0, (to.segment - from.segment) * productSizes.segmentBytes + to.offset - from.offset);
+    return Math.max(0, (to.segment - from.segment) * this.#driver.planner.segmentBytes + to.offset - from.offset);
   }
 
   #roughPlace(slot: Slot) {
@@ -273,7 +276,7 @@ export class Storage {
  * Returns the folder's superblock. A folder without one is initialized for this node, provided that nothing was ever
  * logged there.
  */
-async function openIdentity({ dataDir, birthPath, identity }: StorageOptions): Promise<Superblock> {
+async function openIdentity({ dataDir, birthPath, identity }: StorageOptions, sizes: LogSizes): Promise<Superblock> {
   const path = join(dataDir, 'superblock');
   const logDir = join(dataDir, LOG_FOLDER);
   const found = await readSuperblock(path);
@@ -281,14 +284,17 @@ async function openIdentity({ dataDir, birthPath, identity }: StorageOptions): P
   const birth = await readBirth(birthPath);
   if (birth !== null) checkBirth(birth, dataDir, found);
   if (found !== null) {
-    // The first start may have been cut off before the note.
-    if (birth === null) await writeBirth(birthPath, found);
+    if (birth !== null) return found;
+    // The first start was interrupted before the note, and perhaps before the superblock's name was durable.
+    await syncFolder(dataDir);
+    await writeBirth(birthPath, found);
     return found;
   }
+  await syncAncestors(dataDir);
   await mkdir(logDir, { recursive: true, mode: 0o700 });
   await discardUnfinishedStart(dataDir);
   const incarnation = randomBytes(8).toString('hex');
-  await createZeroed(join(dataDir, segmentFile(1)), productSizes.segmentBytes);
+  await createZeroed(join(dataDir, segmentFile(1)), sizes.segmentBytes);
   await writeFileDurably(join(dataDir, MARK_FILE), Buffer.from(newMark(saltOf(incarnation))));
   const superblock: Superblock = {
     formatVersion: STORAGE_FORMAT,
