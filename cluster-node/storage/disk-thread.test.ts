@@ -66,3 +66,13 @@ test('the error of the system comes back, and the next write is not touched by i
   const full = { file: relative(root, '/dev/full'), offset: 0, bytes: memory('x') };
   await expect(thread.write(full)).rejects.toMatchObject({ code: 'ENOSPC' });
 });
+
+test('a second write during the first violates an invariant, and does not disturb the first', async () => {
+  writeFileSync(join(root, 'one'), '..');
+  const first = thread.write({ file: 'one', offset: 0, bytes: memory('x') });
+  await expect(thread.write({ file: 'one', offset: 1, bytes: memory('y') })).rejects.toMatchObject({
+    name: 'InvariantError',
+  });
+  await first;
+  expect(readFileSync(join(root, 'one'), 'utf8')).toBe('x.');
+});

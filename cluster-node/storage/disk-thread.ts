@@ -8,6 +8,7 @@
  * bundle.
  */
 import { Worker } from 'node:worker_threads';
+import { violated } from '../basics/invariant.ts';
 
 /** Int32 cells of the shared control block. The write's duration follows them as a float64. */
 const cells = { asked: 0, answered: 1, memory: 2, length: 3, offset: 4, failed: 5, told: 6 } as const;
@@ -53,6 +54,7 @@ export class DiskThread {
   #failure: Error | null = null;
   #death: Error | null = null;
   #askedAtMs = 0;
+  #isWriting = false;
   #attend: (() => void) | null = null;
   readonly #ended: Promise<void>;
 
@@ -75,6 +77,7 @@ export class DiskThread {
    * `isAwaited` is false, the promise does not settle until `attend` is called.
    */
   async write({ file, offset, bytes }: SyncedWrite, isAwaited = true): Promise<number> {
+    if (this.#isWriting) violated('the log has one write in flight', { offset });
     if (this.#file !== file) {
       this.#tell({ kind: 'open', path: `${this.#folder}/${file}`, flags: this.#flags });
       this.#file = file;
@@ -119,12 +122,14 @@ export class DiskThread {
     this.#askedAtMs = performance.now();
     const before = Atomics.add(control, cells.asked, 1);
     Atomics.notify(control, cells.asked);
+    this.#isWriting = true;
     if (!isAwaited)
       await new Promise<void>((resolve) => {
         this.#attend = resolve;
       });
     const answer = Atomics.waitAsync(control, cells.answered, before);
     if (answer.async) await answer.value;
+    this.#isWriting = false;
   }
 
   /** The thread sends its error before it answers, but the message arrives in a separate turn of the event loop. */

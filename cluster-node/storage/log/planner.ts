@@ -15,6 +15,7 @@ import { checksum } from './checksum.ts';
 import { type DiskCommand, type LogLane, MARK_FILE, segmentFile } from './commands.ts';
 import type { EntryIndex } from './entry-index.ts';
 import { headBytes, putHead, type Vote } from './head.ts';
+import { LogInvariants } from './invariants.ts';
 import { encodeMark, MARK_SLOT_BYTES, MARK_SLOTS, type Mark } from './mark.ts';
 import type { LogPlannerOptions, LogSegment } from './position.ts';
 import { RECORD_HEADER_BYTES, recordBytes } from './record.ts';
@@ -30,6 +31,7 @@ export interface AppendedRecord {
 export class LogPlanner {
   readonly #options: LogPlannerOptions;
   readonly #index: EntryIndex;
+  readonly #invariants: LogInvariants;
   readonly #salt: number;
   readonly #segments: LogSegment[];
   #segment: number;
@@ -70,6 +72,7 @@ export class LogPlanner {
     this.#options = options;
     this.#index = options.index;
     this.#memory = new BatchMemory(batchBytes, options.allocate);
+    this.#invariants = new LogInvariants(position, segmentBytes);
     this.#salt = position.salt;
     this.#segments = position.segments.map((segment) => ({ ...segment }));
     this.#segment = this.#writtenSegment = position.segment;
@@ -143,6 +146,7 @@ export class LogPlanner {
    */
   append(records: readonly AppendedRecord[]): void {
     for (const { sequence, record } of records) {
+      this.#invariants.onAppend(sequence, record);
       if (record.kind === 'decided') {
         const batch = this.#filling ?? this.#begin(0);
         batch.decidedUpTo = Math.max(batch.decidedUpTo, record.upTo);
@@ -172,12 +176,14 @@ export class LogPlanner {
     if (this.#pendingMark !== null || this.#durableNumber <= this.#mark.upTo) return;
     const slot = (this.#mark.slot + 1) % MARK_SLOTS;
     this.#pendingMark = { upTo: this.#durableNumber, slot };
+    this.#invariants.onMark(this.#pendingMark.upTo);
     const bytes = encodeMark(this.#durableNumber, this.#salt);
     this.#side.push({ kind: 'write', lane: 'side', file: MARK_FILE, offset: slot * MARK_SLOT_BYTES, bytes });
   }
 
   /** A new file that says `upTo` has replaced the mark. Later numbers may have gone to the old one, so they are due again. */
   onMarkReplaced(upTo: number): void {
+    this.#invariants.onMark(upTo);
     this.#mark = { ...this.#mark, upTo };
     this.#pendingMark &&= { ...this.#pendingMark, upTo: Math.min(upTo, this.#pendingMark.upTo) };
   }
@@ -187,6 +193,7 @@ export class LogPlanner {
    * may be removed. They are removed once a head that says so is durable.
    */
   trim({ snapshotSlot, keepFrom }: { readonly snapshotSlot: Slot; readonly keepFrom: Slot }): void {
+    this.#invariants.onHeld(snapshotSlot);
     const kept = Math.min(keepFrom, snapshotSlot + 1);
     this.#baseSlot = Math.max(this.#baseSlot, snapshotSlot);
     this.#keptFrom = Math.max(this.#keptFrom, kept);
@@ -243,6 +250,7 @@ export class LogPlanner {
     if (this.#closed.length === 0) this.#closeDue();
     const batch = this.#closed[0];
     if (batch === undefined || batch.segment > this.#readySegment) return null;
+    this.#invariants.onWrite(batch);
     this.#closed.shift();
     this.#inFlight = batch;
     const { segment, origin, bytes } = batch;
@@ -364,6 +372,7 @@ export class LogPlanner {
   }
 
   #landed(): void {
+    this.#invariants.onWritten();
     const batch = this.#inFlight as Batch;
     this.#inFlight = null;
     for (const vote of batch.votes) if (vote.slot > 0) this.#index.accepted(vote.slot, vote.ballot, vote);
@@ -393,6 +402,7 @@ export class LogPlanner {
     const wanted = isUsed ? this.#segment + 1 : this.#segment;
     if (this.#readySegment >= wanted) return;
     this.#creating = this.#readySegment + 1;
+    this.#invariants.onCreate(this.#creating);
     const file = segmentFile(this.#creating);
     this.#side.unshift({ kind: 'create', lane: 'side', file, sizeBytes: segmentBytes });
   }

@@ -1,0 +1,94 @@
+/**
+ * The log's invariants. This keeps its own account of what was appended and written, and checks each step of the planner
+ * against it before anything reaches the disk. Each check takes constant time and allocates nothing.
+ */
+import { violated } from '../../basics/invariant.ts';
+import type { Ballot, Slot } from '../../contract/ballot.ts';
+import type { DurableRecord } from '../../paxos/interface.ts';
+import { type Batch, SEGMENT_START } from './batch.ts';
+import type { LogPosition } from './position.ts';
+
+export type PlannedBatch = Pick<
+  Batch,
+  'segment' | 'origin' | 'endOffset' | 'firstNumber' | 'nextNumber' | 'firstSegment'
+>;
+
+export class LogInvariants {
+  readonly #segmentBytes: number;
+  #sequence = 0;
+  #promised: Ballot;
+  /** The highest slot that an entry or a snapshot holds. */
+  #heldUpTo: Slot;
+  /** The end of the last batch that was given to the disk. */
+  #segment: number;
+  #offset: number;
+  #nextNumber: number;
+  #syncedUpTo: number;
+
+  constructor(position: LogPosition, segmentBytes: number) {
+    this.#segmentBytes = segmentBytes;
+    this.#promised = position.promised;
+    this.#heldUpTo = Math.max(position.acceptedUpTo, position.baseSlot);
+    this.#segment = position.segment;
+    this.#offset = position.offset;
+    this.#nextNumber = position.nextNumber;
+    this.#syncedUpTo = position.nextNumber - 1;
+  }
+
+  /** Sequence 0 marks a copy of an earlier record. */
+  onAppend(sequence: number, record: DurableRecord): void {
+    if (sequence !== 0) {
+      if (sequence <= this.#sequence)
+        violated('records reach the log in order', { sequence, previous: this.#sequence });
+      this.#sequence = sequence;
+    }
+    if (record.kind === 'accepted') this.onHeld(record.entry.slot);
+    else if (record.kind === 'promised') {
+      if (record.ballot < this.#promised)
+        violated('the promise in the log never decreases', { ballot: record.ballot, promised: this.#promised });
+      this.#promised = record.ballot;
+    } else if (record.upTo > this.#heldUpTo)
+      violated('a decided slot is in the log or in a snapshot', { slot: record.upTo, heldUpTo: this.#heldUpTo });
+  }
+
+  onHeld(slot: Slot): void {
+    this.#heldUpTo = Math.max(this.#heldUpTo, slot);
+  }
+
+  onWrite({ segment, origin, endOffset, firstNumber, nextNumber, firstSegment }: PlannedBatch): void {
+    if (firstNumber !== this.#syncedUpTo + 1)
+      violated('a batch follows the last durable record', { firstNumber, syncedUpTo: this.#syncedUpTo });
+    const isAtEnd =
+      segment === this.#segment
+        ? Math.max(origin, SEGMENT_START) === this.#offset
+        : segment > this.#segment && origin === 0;
+    if (!isAtEnd)
+      violated('a batch is written at the end of the log', {
+        segment,
+        origin,
+        endSegment: this.#segment,
+        endOffset: this.#offset,
+      });
+    if (endOffset > this.#segmentBytes) violated('a batch fits its segment', { segment, endOffset });
+    if (firstSegment > segment) violated('the segment in use is never removed', { segment, firstSegment });
+    this.#segment = segment;
+    this.#offset = endOffset;
+    this.#nextNumber = nextNumber;
+  }
+
+  onWritten(): void {
+    if (this.#syncedUpTo === this.#nextNumber - 1)
+      violated('only a batch that was written becomes durable', { syncedUpTo: this.#syncedUpTo });
+    this.#syncedUpTo = this.#nextNumber - 1;
+  }
+
+  onMark(upTo: number): void {
+    if (upTo > this.#syncedUpTo)
+      violated('the mark covers only durable records', { upTo, syncedUpTo: this.#syncedUpTo });
+  }
+
+  onCreate(segment: number): void {
+    if (segment <= this.#segment)
+      violated('a segment with records is never zeroed', { segment, endSegment: this.#segment });
+  }
+}
