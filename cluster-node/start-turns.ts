@@ -7,7 +7,7 @@ import { DISK_HANGS_AFTER_MS } from './contract/conditions.ts';
 import { nodeLayout } from './contract/host-layout.ts';
 import type { NodeGlance } from './contract/sample.ts';
 import { ANSWER_WITHIN_MS, TurnKeeper } from './maintenance/turn-keeper.ts';
-import { TurnNote } from './maintenance/turn-note.ts';
+import { TurnNote, type TurnNoteParts } from './maintenance/turn-note.ts';
 import type { NodeParts } from './node-parts.ts';
 import type { CoreLoop } from './runtime/loop/core-loop.ts';
 import type { PeerLinks } from './runtime/loop/peer-links.ts';
@@ -23,17 +23,9 @@ interface Running {
 
 export function startTurns({ loaded, membership, logger, eventLog }: NodeParts, running: Running): TurnKeeper {
   const { loop, links } = running;
-  const path = join(dirname(loaded.birthPath), nodeLayout.maintenance);
-  const note = new TurnNote({
-    kept: textAt(path),
-    write: (text) =>
-      writeFileDurably(path, Buffer.from(text)).catch((err: unknown) => {
-        logger.warn({ err }, 'cannot store the maintenance lock');
-        throw err;
-      }),
+  const note = openTurnNote(dirname(loaded.birthPath), {
+    logger,
     isMember: (nodeId) => membership.members.some((member) => member.nodeId === nodeId),
-    monotonicMs: () => performance.now(),
-    unixMs: Date.now,
   });
   return new TurnKeeper({
     cluster: loaded.config.clusterName,
@@ -49,6 +41,24 @@ export function startTurns({ loaded, membership, logger, eventLog }: NodeParts, 
       void running.stepDown();
     },
     newId: randomUUID,
+  });
+}
+
+export function openTurnNote(
+  nodeDir: string,
+  { logger, isMember }: Pick<NodeParts, 'logger'> & Pick<TurnNoteParts, 'isMember'>,
+): TurnNote {
+  const path = join(nodeDir, nodeLayout.maintenance);
+  return new TurnNote({
+    kept: textAt(path),
+    write: (text) =>
+      writeFileDurably(path, Buffer.from(text)).catch((err: unknown) => {
+        logger.warn({ err }, 'cannot store the maintenance lock');
+        throw err;
+      }),
+    isMember,
+    monotonicMs: () => performance.now(),
+    unixMs: Date.now,
   });
 }
 

@@ -16,7 +16,10 @@ export interface OpenedLog {
 }
 
 /** For a folder that has a superblock. Throws DataDamagedError if a vote may be lost, and changes nothing then. */
-export async function openLog(dataDir: string, { salt, snapshotSlot, segmentBytes }: { salt: number; snapshotSlot: Slot; segmentBytes: number }): Promise<OpenedLog> {
+export async function openLog(
+  dataDir: string,
+  { salt, snapshotSlot, segmentBytes }: { salt: number; snapshotSlot: Slot; segmentBytes: number },
+): Promise<OpenedLog> {
   const options = { salt, mark: await readMark(dataDir, salt), segmentBytes };
   // One buffer for all segments: touching new pages costs as much as reading the log.
   const memory = Buffer.allocUnsafeSlow(options.segmentBytes + 1);
@@ -70,7 +73,8 @@ function amnesiac(dataDir: string, { amnesia, damages }: RecoveredLog): DataDama
 async function settle(dataDir: string, log: RecoveredLog): Promise<void> {
   const { segment, readySegment } = log.position;
   await settleSegment(dataDir, log.settle);
-  if (readySegment > segment) await settleSegment(dataDir, { ...log.settle, file: segmentFile(readySegment), zeroBytes: 0 });
+  if (readySegment > segment)
+    await settleSegment(dataDir, { ...log.settle, file: segmentFile(readySegment), zeroBytes: 0 });
   await syncFolder(join(dataDir, LOG_FOLDER));
   await removeDurably(log.settle.remove.map((file) => join(dataDir, file)));
 }

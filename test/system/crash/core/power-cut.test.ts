@@ -5,10 +5,11 @@ import { Random } from '../../../../cluster-node/basics/random.ts';
 import type { AlarmKind } from '../../../../cluster-node/contract/alarms.ts';
 import { nodeExitCodes } from '../../../../cluster-node/contract/exit-codes.ts';
 import { measured } from '../../../fixtures/measured.ts';
+import { LOSE_ALL, randomOutcome } from '../../../fixtures/power-cut/disk-model.ts';
 import { createTestCluster, type TestCluster } from '../../../fixtures/test-cluster.ts';
 import { Load } from '../../../fixtures/crash/load.ts';
 import { crashSeed, eventually, faultRounds, longRunMs, PATIENCE_MS } from '../../../fixtures/crash/patience.ts';
-import { cutPower, killInWrite, noteWrites } from '../power-cut.ts';
+import { PowerSwitch } from '../power-cut.ts';
 import { expectNothingWrong } from '../../../fixtures/crash/verdict.ts';
 
 vi.setConfig({ testTimeout: longRunMs * 2 + 300_000, hookTimeout: 90_000 });
@@ -17,10 +18,11 @@ vi.setConfig({ testTimeout: longRunMs * 2 + 300_000, hookTimeout: 90_000 });
 const ALARMS_OF_FORGETTING = new Set<AlarmKind>(['peerLog', 'peerLogDiffers', 'logDiffers', 'logsSplit']);
 
 let cluster: TestCluster;
+let switches: PowerSwitch[];
 
 beforeEach(async () => {
   cluster = await createTestCluster(3);
-  for (const node of cluster.nodes) noteWrites(node);
+  switches = cluster.nodes.map((node) => new PowerSwitch(node));
   await cluster.begin(PATIENCE_MS);
 });
 afterEach(() => cluster.close());
@@ -28,28 +30,36 @@ afterEach(() => cluster.close());
 test('nothing acknowledged is lost when the power fails again and again', async () => {
   const random = new Random(crashSeed);
   const load = new Load(cluster.clients(), { seed: crashSeed, clients: 8 });
-  const total = { cuts: 0, writes: 0, sectorsLost: 0, sectorsKept: 0 };
+  const total = { cuts: 0, changes: 0, sectorsLost: 0, sectorsKept: 0 };
   for (const _ of faultRounds(12)) {
     const leader = await cluster.leader(cluster.nodes, PATIENCE_MS);
     const answered = load.answered;
     await eventually('some answers', () => load.answered > answered + 20);
     await pause(random.between(0, 300));
     const one = random.pick([leader, random.pick(cluster.nodes)]);
-    const victims = random.chance(0.4) ? [...cluster.nodes] : [one];
-    await Promise.all(victims.map((node) => (random.chance(0.7) ? killInWrite(node) : node.kill())));
-    for (const node of victims) {
-      const { writes, sectorsLost, sectorsKept } = cutPower(node, random);
+    const victims = random.chance(0.4) ? switches : switches.filter(({ node }) => node === one);
+    await Promise.all(victims.map((power) => (random.chance(0.7) ? power.killInSync() : power.node.kill())));
+    for (const power of victims) {
+      const outcome = randomOutcome(random);
+      power.cut({
+        keeps: (change) => {
+          total.changes++;
+          return outcome.keeps(change);
+        },
+        keepsSector: () => {
+          const isKept = outcome.keepsSector();
+          total[isKept ? 'sectorsKept' : 'sectorsLost']++;
+          return isKept;
+        },
+      });
       total.cuts++;
-      total.writes += writes;
-      total.sectorsLost += sectorsLost;
-      total.sectorsKept += sectorsKept;
-      node.start();
+      power.node.start();
     }
   }
   await cluster.leader(cluster.nodes, PATIENCE_MS);
   await load.stop();
   measured('power cuts', total.cuts, 'times');
-  measured('writes that were not on disk', total.writes, 'writes');
+  measured('changes that were not on disk', total.changes, 'changes');
   measured('sectors of them lost', total.sectorsLost, 'sectors');
   measured('sectors of them kept', total.sectorsKept, 'sectors');
   expect(total.sectorsLost).toBeGreaterThan(0);
@@ -61,10 +71,9 @@ test('disks that forget what they called written are found out', async () => {
   const client = cluster.client(cluster.node(1));
   for (let at = 1; at <= 40; at++) await client.put('key', `value ${at}`, 5000);
   await Promise.all(cluster.nodes.map((node) => node.kill()));
-  const random = new Random(crashSeed);
-  for (const node of cluster.nodes) {
-    expect(cutPower(node, random, { forget: 12 }).sectorsLost).toBeGreaterThan(0);
-    node.start();
+  for (const power of switches) {
+    power.cut(LOSE_ALL, { forget: 12 });
+    power.node.start();
   }
   const found = await eventually('a node to refuse its data or a peer, or the loss to show', async () => {
     const ended = cluster.nodes.find(({ hasEnded }) => hasEnded);

@@ -1,0 +1,86 @@
+/** The small files that a node keeps outside `storage/`. Each must survive a power cut once its writer has returned. */
+import { join } from 'node:path';
+import { pino } from 'pino';
+import { expect, test } from 'vitest';
+import { readTree } from '../test/fixtures/power-cut/disk-model.ts';
+import { record, temporaryDisk } from '../test/fixtures/power-cut/recording.ts';
+import { DeviceWatch } from './hardware/devices/device-watch.ts';
+import { DriveWatch } from './hardware/drive-watch.ts';
+import { writeSeedFile } from './inspect/seed-file.ts';
+import { KeyValueMachine } from './machine/machine.ts';
+import { noteDiskExit } from './recorder/disk-exits.ts';
+import { TrackWriter } from './recorder/track-writer.ts';
+import { KnownDisks } from './runtime/members/known-disks.ts';
+import { Revocations } from './runtime/members/revocations.ts';
+import { LargeWrites } from './runtime/state/large-writes.ts';
+import { LogNotes } from './runtime/state/log-notes.ts';
+import { enterQuarantine, leaveQuarantine } from './runtime/state/quarantine.ts';
+import { openTurnNote } from './start-turns.ts';
+
+const logger = pino({ enabled: false });
+const quarantine = { trustedUpTo: 5, reason: 'differs', count: 1, isOver: false };
+
+const writers: Record<string, (root: string) => unknown> = {
+  'a quarantine': (root) => enterQuarantine(root, quarantine),
+  'the end of a quarantine': (root) => leaveQuarantine(root, { ...quarantine, atUnixMs: Date.now() }),
+  "a peer's disk": async (root) => {
+    const disks = await KnownDisks.open(root, (error) => expect.unreachable(String(error)));
+    disks.meet(2, '00c0ffee00c0ffee');
+    await disks.close();
+  },
+  'a revoked certificate': (dataDir) => {
+    const certificates = { revoked: [{ serial: '0A', issuer: null }], revoke: () => true };
+    return new Revocations({ dataDir, logger, certificates }).hear({
+      kind: 'memberCall',
+      json: JSON.stringify(certificates),
+    });
+  },
+  'the note of a large write': (root) => {
+    const writes = new LargeWrites(root, logger);
+    writes.look({ hasExecutedLarge: true });
+    return writes.close();
+  },
+  'the slot at which the log differs': (root) => {
+    const notes = new LogNotes(root, logger);
+    notes.saveOddAt(7);
+    return notes.close();
+  },
+  'the maintenance lock': (root) =>
+    openTurnNote(root, { logger, isMember: () => true }).grant({ turnId: 't', nodeId: 'n', remainingMs: 60_000 }),
+  'a seed file': (root) => writeSeedFile(new KeyValueMachine().snapshot(), join(root, 'seed')),
+  'an exit after a disk failure': (root) =>
+    noteDiskExit(join(root, 'exits'), { exitReason: 'diskFailed', systemError: undefined, atUnixMs: 1 }),
+  'a synced flight record': async (root) => {
+    const track = new TrackWriter(join(root, 'recorder'), 'events');
+    track.add('an event\n');
+    await track.write({ sync: false });
+    await track.write({ sync: true });
+  },
+  'an accepted drive baseline': (root) =>
+    new DriveWatch({ source: null, keptPath: join(root, 'drives'), nowMs: () => 0 }).accept({}),
+  'an accepted set of devices': (root) => {
+    const sources = { sys: root, proc: root, run: root, ask: async () => '' };
+    return new DeviceWatch({ dataDir: root, keptPath: join(root, 'devices'), sources }).accept();
+  },
+};
+
+async function expectDurable(root: string, change: (root: string) => unknown): Promise<void> {
+  const before = readTree(root).image;
+  const run = await record(root, false, async (acknowledge) => {
+    await change(root);
+    acknowledge(true);
+  });
+  const after = readTree(root).image;
+  expect(after).not.toEqual(before);
+  await run.cutEverywhere((hasReturned) => {
+    if (hasReturned) expect(readTree(root).image).toEqual(after);
+  });
+}
+
+test.for(Object.entries(writers))('%s survives', ([, write]) => expectDurable(temporaryDisk(), write));
+
+test('an expired quarantine does not come back', async () => {
+  const root = temporaryDisk();
+  await enterQuarantine(root, quarantine);
+  await expectDurable(root, () => leaveQuarantine(root, { ...quarantine, atUnixMs: 0 }));
+});

@@ -1,0 +1,150 @@
+import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeEach, expect, test } from 'vitest';
+import { record, temporaryDisk } from '../../test/fixtures/power-cut/recording.ts';
+import { checkBirth, readBirth } from './birth.ts';
+import { createZeroed } from './files.ts';
+import { segmentFile } from './log/commands.ts';
+import { damageAlarms } from './log/damage.ts';
+import { saltOf } from './log/record.ts';
+import { entryAt } from './log/scan.ts';
+import { openLog } from './open-log.ts';
+import { accepted, entry, open, smallSizes } from './storage-under-test.ts';
+import { readSuperblock } from './superblock.ts';
+
+let root: string;
+let dataDir: string;
+let birthPath: string;
+beforeEach(() => {
+  root = temporaryDisk();
+  // Not side by side, or the sync for one would cover the other.
+  dataDir = join(root, 'volume/synod/data');
+  birthPath = join(root, 'node/born.json');
+  mkdirSync(join(root, 'node'));
+});
+
+const start = () => open(dataDir, 0, { birthPath, sizes: smallSizes });
+/** Two of these fill a segment. */
+const textOf = (slot: number) => `value ${slot} `.padEnd(1400, '.');
+const vote = (slot: number) => accepted(slot, 1024 + slot, textOf(slot));
+
+/** What a start reads, without the cost of a thread. null: it would be a first start. */
+async function recover() {
+  const superblock = await readSuperblock(join(dataDir, 'superblock'));
+  const birth = await readBirth(birthPath);
+  if (birth !== null) checkBirth(birth, dataDir, superblock);
+  if (superblock === null) return null;
+  return (await openLog(dataDir, { salt: saltOf(superblock.incarnation), snapshotSlot: 0, ...smallSizes })).log;
+}
+
+interface Acknowledged {
+  readonly upTo: number;
+  readonly baseSlot?: number;
+  readonly mark?: number;
+}
+
+/** A power cut loses no vote, and is never mistaken for a damaged disk. */
+async function expectVotes({ upTo, baseSlot = 0, mark = 0 }: Acknowledged): Promise<void> {
+  const log = await recover();
+  if (log === null) return expect(upTo).toBe(0);
+  expect([...damageAlarms(log.damages), ...log.faulty]).toEqual([]);
+  expect(log.promised).toBeGreaterThanOrEqual(upTo && 1024 + upTo);
+  expect(log.baseSlot).toBeGreaterThanOrEqual(baseSlot);
+  expect(log.position.mark.upTo).toBeGreaterThanOrEqual(mark);
+  for (let slot = log.baseSlot + 1; slot <= upTo; slot++) {
+    const place = log.index.find(slot);
+    const found =
+      place && entryAt(readFileSync(join(dataDir, segmentFile(place.segment))), place.offset, log.position.salt);
+    expect(found?.digest, `slot ${slot}`).toBe(entry(slot, 0, textOf(slot)).digest);
+  }
+}
+
+async function writeSlots(upTo: number, acknowledge?: (state: Acknowledged) => void): Promise<void> {
+  const { storage, write } = await start();
+  const found = storage.recovered.accepted.at(-1)?.slot ?? storage.recovered.decidedUpTo;
+  // A node answers from what it has recovered, without writing it again.
+  acknowledge?.({ upTo: found });
+  for (let slot = found + 1; slot <= upTo; slot++) {
+    await write(vote(slot), { kind: 'decided', upTo: slot - 1 });
+    acknowledge?.({ upTo: slot });
+  }
+  await storage.close();
+  acknowledge?.({ upTo, mark: storage.syncedUpTo });
+}
+
+const recordFirstStart = () => record(root, false, firstStart);
+
+async function firstStart(acknowledge: (hasStarted: boolean) => void): Promise<void> {
+  const { storage } = await start();
+  acknowledge(true);
+  await storage.close();
+}
+
+test('a first start either leaves a complete identity, or counts as not having happened', async () => {
+  await (await recordFirstStart()).cutEverywhere(async (hasStarted) => {
+    await expectVotes({ upTo: 0 });
+    if (hasStarted) expect(await readBirth(birthPath)).not.toBeNull();
+  });
+});
+
+test('a first start that was killed can be repeated, and then survives a power cut', async () => {
+  for await (const restart of (await recordFirstStart()).restarts(firstStart))
+    await restart.cutEverywhere(async (hasStarted) => {
+      const log = await recover();
+      if (hasStarted) expect(log).not.toBeNull();
+    });
+});
+
+test('acknowledged votes and the mark survive, across new segments', async () => {
+  await writeSlots(0);
+  const run = await record<Acknowledged>(root, { upTo: 0 }, (acknowledge) => writeSlots(5, acknowledge));
+  expect(existsSync(join(dataDir, segmentFile(3)))).toBe(true);
+  await run.cutEverywhere(expectVotes);
+});
+
+test('a start makes durable what a killed process has left in the page cache', async () => {
+  await writeSlots(0);
+  const run = await record<Acknowledged>(root, { upTo: 0 }, (acknowledge) => writeSlots(1, acknowledge));
+  for await (const restart of run.restarts((acknowledge) => writeSlots(3, acknowledge)))
+    await restart.cutEverywhere(expectVotes);
+});
+
+test('deleting segments leaves no gap, even if the next start has to finish it', async () => {
+  await writeSlots(9);
+  const run = await record<Acknowledged>(root, { upTo: 9 }, async (acknowledge) => {
+    const { storage } = await start();
+    await storage.trimBelow(7, 0);
+    acknowledge({ upTo: 9, baseSlot: 7 });
+    await storage.close();
+  });
+  expect([3, 4].map((segment) => existsSync(join(dataDir, segmentFile(segment))))).toEqual([false, true]);
+  await run.cutEverywhere(expectVotes);
+  for await (const restart of run.restarts(async () => void (await recover())))
+    await restart.cutEverywhere(expectVotes);
+});
+
+test('a data directory that was deleted under a running node is durable once it is written again', async () => {
+  await writeSlots(3);
+  const run = await record(root, false, async (acknowledge) => {
+    const { storage } = await start();
+    rmSync(dataDir, { recursive: true });
+    await storage.files.rewriteSmallFiles();
+    await storage.dropOldLog({ segment: storage.beginAnew([entry(3, 1027, textOf(3))]), slot: 2 });
+    acknowledge(true);
+    await storage.close();
+  });
+  await run.cutEverywhere(async (isRewritten) => {
+    if (isRewritten) return expectVotes({ upTo: 3, baseSlot: 2 });
+    // Until then the node may refuse to start, but it must not start without its promise.
+    const promised = await recover().then(
+      (log) => log?.promised,
+      (error: Error) => error.name,
+    );
+    expect([1027, 'DataDamagedError']).toContain(promised);
+  });
+});
+
+test('a new segment is synced in steps, so that it does not delay the log', async () => {
+  const run = await record(root, null, () => createZeroed(join(root, 'segment'), 3 << 20));
+  expect(run.maxUnsyncedBytes).toBe(1 << 20);
+});

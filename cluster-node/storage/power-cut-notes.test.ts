@@ -1,0 +1,48 @@
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { record, temporaryDisk } from '../../test/fixtures/power-cut/recording.ts';
+import { SUPERSEDED_FILE } from '../contract/salvage.ts';
+import { noteDiskFailure } from './disk-failures.ts';
+import { replaceFile, replaceFileSync } from './files.ts';
+import { noteSuperseded, refuseSuperseded, SupersededError } from './superseded.ts';
+
+test('a node that was fenced stays fenced', async () => {
+  const root = temporaryDisk();
+  const later = 'c-test0001/2/1000';
+  const run = await record(root, false, async (acknowledge) => {
+    await noteSuperseded(root, later);
+    acknowledge(true);
+    await noteSuperseded(root, later);
+  });
+  await run.cutEverywhere(async (isFenced) => {
+    await refuseSuperseded(root, later);
+    if (isFenced || existsSync(join(root, SUPERSEDED_FILE)))
+      await expect(refuseSuperseded(root, 'c-test0001')).rejects.toThrow(SupersededError);
+  });
+});
+
+test('a disk failure still counts after a reset of the host', async () => {
+  const root = temporaryDisk();
+  const run = await record(root, false, (acknowledge) => {
+    noteDiskFailure(root, 1e12);
+    acknowledge(true);
+  });
+  await run.cutEverywhere((isNoted) => {
+    if (isNoted) expect(noteDiskFailure(root, 1e12 + 1)).toBe(true);
+  });
+});
+
+test.for([replaceFile, replaceFileSync])(
+  '%o leaves the old or the new contents, and the new once it returns',
+  async (replace) => {
+    const root = temporaryDisk();
+    const path = join(root, 'note');
+    writeFileSync(path, 'old');
+    const run = await record(root, ['old', 'new'], async (acknowledge) => {
+      await replace(path, 'new', { isDurable: true });
+      acknowledge(['new']);
+    });
+    await run.cutEverywhere((allowed) => expect(allowed).toContain(readFileSync(path, 'utf8')));
+  },
+);
