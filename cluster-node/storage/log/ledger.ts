@@ -19,8 +19,8 @@ interface Missing {
   readonly ranges: { readonly from: number; readonly upTo: number }[];
   /** The decided slot when the first of them was written. */
   readonly decidedUpTo: Slot;
-  /** Slots accepted since then, in records that are present. */
-  readonly acceptedSince: Set<Slot>;
+  /** For each slot that was accepted since then, the number of its last intact record. */
+  readonly acceptedSince: Map<Slot, number>;
 }
 
 export class LogLedger {
@@ -112,7 +112,7 @@ export class LogLedger {
     if (!isWhole) return this.#lost(slot, ballot, this.index.decidedUpTo);
     // Whatever was lost before this, the value of this record is what the slot holds now.
     this.#faulty.delete(slot);
-    this.#missing?.acceptedSince.add(slot);
+    this.#missing?.acceptedSince.set(slot, header.number);
     this.index.accepted(slot, ballot, header);
   }
 
@@ -129,23 +129,26 @@ export class LogLedger {
   }
 
   #miss(from: number, upTo: number): void {
-    this.#missing ??= { ranges: [], decidedUpTo: this.index.decidedUpTo, acceptedSince: new Set() };
+    this.#missing ??= { ranges: [], decidedUpTo: this.index.decidedUpTo, acceptedSince: new Map() };
     this.#missing.ranges.push({ from, upTo });
   }
 
   #explain(missing: Missing, header: RecordHeader, head: Head): void {
     const isMissing = (number: number) => missing.ranges.some(({ from, upTo }) => number >= from && number <= upTo);
+    // An intact record between two gaps replaces what the first gap held, but not what the second held.
+    const isAcceptedAfter = (slot: Slot, number: number) => (missing.acceptedSince.get(slot) ?? 0) > number;
     for (const { number, slot, ballot } of head.votes) {
       if (!isMissing(number)) continue;
       this.promised = Math.max(this.promised, ballot);
-      if (slot > 0 && !missing.acceptedSince.has(slot)) this.#lost(slot, ballot, missing.decidedUpTo);
+      if (slot > 0 && !isAcceptedAfter(slot, number)) this.#lost(slot, ballot, missing.decidedUpTo);
     }
-    if (!missing.ranges.some(({ from }) => from < head.coversFrom)) return;
+    const uncovered = missing.ranges.findLast(({ from }) => from < head.coversFrom);
+    if (uncovered === undefined) return;
     // Both the records and their copies in a head are lost. Any slot undecided at the time may have been accepted
     // again, under at most this ballot.
     this.promised = Math.max(this.promised, header.ballot);
     for (let slot = Math.max(missing.decidedUpTo, head.baseSlot) + 1; slot <= head.acceptedUpTo; slot++)
-      if (!missing.acceptedSince.has(slot)) this.#markFaulty(slot, null);
+      if (!isAcceptedAfter(slot, uncovered.upTo)) this.#markFaulty(slot, null);
   }
 
   /** An accepted record of this slot is lost; slots up to `decidedThen` were decided when it was written. */
@@ -155,7 +158,8 @@ export class LogLedger {
     // A decided value binds every later ballot, so the entry that is present has the same value.
     if (isThere && slot <= decidedThen) return;
     if (isThere && this.index.undecidedBallot(slot) >= ballot) return;
-    this.#markFaulty(slot, ballot);
+    // A head explains a missing record only after later records with a damaged value were seen.
+    this.#markFaulty(slot, Math.max(ballot, this.#faulty.get(slot) ?? 0));
   }
 
   #markFaulty(slot: Slot, ballot: Ballot | null): void {

@@ -62,10 +62,14 @@ export class LogUnderTest {
       const command = this.planner.next('side') ?? this.planner.next('log');
       if (command === null) return null;
       if (command.lane === 'log' && ++writes >= untilWrites) return command;
-      this.carryOut(command);
-      this.planner.done(command);
-      this.#acknowledge();
+      this.complete(command);
     }
+  }
+
+  complete(command: DiskCommand): void {
+    this.carryOut(command);
+    this.planner.done(command);
+    this.#acknowledge();
   }
 
   /** Writes everything down and vouches for it, as at a clean stop. */
@@ -111,10 +115,24 @@ export class LogUnderTest {
     this.#unacknowledged = [];
   }
 
-  entry(slot: Slot): Entry | null {
-    const place = this.index.find(slot);
+  entry(slot: Slot, index = this.index): Entry | null {
+    const place = index.find(slot);
     const file = place && this.files.get(segmentFile(place.segment));
     return place && file ? entryAt(file, place.offset, SALT) : null;
+  }
+
+  /** The acknowledged slots that `recovered` has lost or changed, or reports as faulty under too low a ballot. */
+  forgottenIn(recovered: RecoveredLog): Slot[] {
+    const accepted = new Map(recovered.accepted.map((entry) => [entry.slot, entry]));
+    const faulty = new Map(recovered.faulty.map(({ slot, ballot }) => [slot, ballot]));
+    const isKept = ({ slot, ballot, digest }: Entry) => {
+      if (slot <= recovered.baseSlot) return true;
+      const isDecided = slot <= recovered.decidedUpTo;
+      const found = (isDecided ? this.entry(slot, recovered.index) : accepted.get(slot)) ?? null;
+      if (faulty.has(slot)) return !isDecided && found === null && (faulty.get(slot) ?? ballot) >= ballot;
+      return found !== null && (found.ballot > ballot || (found.ballot === ballot && found.digest === digest));
+    };
+    return [...this.accepted.values()].filter((entry) => !isKept(entry)).map(({ slot }) => slot);
   }
 
   #plan(position: ReturnType<typeof emptyPosition>): LogPlanner {

@@ -9,18 +9,7 @@ import { checkSealed, recoverUnsealed } from './sealed.ts';
 /** Nothing acknowledged is forgotten or wrong: it is there, or it is reported as faulty. */
 function expectNothingForgotten(log: LogUnderTest, recovered: RecoveredLog): void {
   expect(recovered.promised).toBeGreaterThanOrEqual(log.promised);
-  const accepted = new Map(recovered.accepted.map((entry) => [entry.slot, entry]));
-  const faulty = new Map(recovered.faulty.map(({ slot, ballot }) => [slot, ballot]));
-  log.index = recovered.index;
-  for (const [slot, truth] of log.accepted) {
-    if (slot <= recovered.baseSlot) continue;
-    const found = (slot <= recovered.decidedUpTo ? log.entry(slot) : accepted.get(slot)) ?? null;
-    const isFaulty = faulty.has(slot) && slot > recovered.decidedUpTo;
-    const isRight = isFaulty
-      ? found === null
-      : found !== null && (found.ballot > truth.ballot || isDeepStrictEqual(found, truth));
-    expect(isRight, `slot ${slot}`).toBe(true);
-  }
+  expect(log.forgottenIn(recovered)).toEqual([]);
 }
 
 function grow(seed: number, steps: number): { log: LogUnderTest; history: History; random: (below: number) => number } {
@@ -41,7 +30,7 @@ test('a log that was stopped cleanly is recovered whole, across segments', () =>
     log.stop();
     const recovered = log.recover();
     expect(recovered).toMatchObject({ amnesia: null, damages: [], faulty: [], droppedBytes: 0 });
-    expect(recovered).toMatchObject({ promised: recovered.promised, decidedUpTo: log.decidedUpTo });
+    expect(recovered).toMatchObject({ decidedUpTo: log.decidedUpTo });
     expectNothingForgotten(log, recovered);
     expect(recovered.position.segment).toBeGreaterThan(3);
   }

@@ -1,0 +1,290 @@
+import { expect, test } from 'vitest';
+import type { DurableRecord } from '../../paxos/interface.ts';
+import { accepted, entry } from '../storage-under-test.ts';
+import { segmentFile } from './commands.ts';
+import { damageAlarms } from './damage.ts';
+import { LogUnderTest, SEGMENT_BYTES } from './log-under-test.ts';
+import { RECORD_HEADER_BYTES, type RecordHeader, recordBytes } from './record.ts';
+import { entryAt, recoverLog } from './scan.ts';
+import { lastHead, scanSegment } from './segment-scan.ts';
+
+const promised = (ballot: number): DurableRecord => ({ kind: 'promised', ballot });
+const decided = (upTo: number): DurableRecord => ({ kind: 'decided', upTo });
+/** Two of these do not fit in one segment. */
+const large = (slot: number) => [accepted(slot, 10, 'x'.repeat(5000)), decided(slot)];
+
+/** The comments give the record numbers. Each batch begins with a head, and a clean stop adds head 18. */
+const STORY = [
+  [promised(10), accepted(1, 10, 'a'), accepted(2, 10, 'b')], // 2 to 4
+  [accepted(3, 10, 'c'), decided(1)], // 6, 7
+  [accepted(4, 10, 'd'), accepted(3, 20, 'C'), accepted(4, 20, 'D'), decided(3)], // 9 to 12
+  [accepted(1, 10, 'a'), accepted(4, 20, 'D'), accepted(6, 20, 'f'), promised(30)], // 14 to 17
+];
+
+function written(batches: readonly DurableRecord[][], { isStopped = true } = {}) {
+  const log = new LogUnderTest();
+  for (const batch of batches) {
+    for (const record of batch) log.append(record);
+    log.run();
+  }
+  if (isStopped) log.stop();
+  const [files, { salt }] = log.onDisk();
+  const records: RecordHeader[] = [];
+  for (const segment of files.segments)
+    scanSegment(files.read(segment), {
+      segment,
+      salt,
+      minNumber: 1,
+      minLife: 1,
+      onFound: (found) => found.kind === 'record' && records.push(found.header),
+    });
+  const at = (number: number) => records[number - 1] as RecordHeader;
+  const bytesOf = (number: number) => {
+    const { segment, offset, payloadBytes } = at(number);
+    return files.read(segment).subarray(offset, offset + recordBytes(payloadBytes));
+  };
+  /** Damages a record's header, or the payload for a negative number. A second call undoes it. */
+  const flip = (...numbers: number[]) => {
+    for (const number of numbers) (bytesOf(Math.abs(number))[number > 0 ? 9 : RECORD_HEADER_BYTES] as number) ^= 1;
+  };
+  return { log, records, at, bytesOf, flip, salt, file: (segment: number) => files.read(segment) };
+}
+
+test.for([
+  ['with repeated values', STORY],
+  ['ending in a change of leader', STORY.slice(0, 3)],
+] as const)('damage to any three records of a log %s never revives an older value or ballot', ([, story]) => {
+  const { log, records, flip } = written(story);
+  const spots = records.flatMap(({ number, payloadBytes }) => (payloadBytes > 0 ? [number, -number] : number));
+  const sets = spots.flatMap((a, i) => [
+    [a],
+    ...spots.slice(0, i).flatMap((b, j) => [[a, b], ...spots.slice(0, j).map((c) => [a, b, c])]),
+  ]);
+  const promise = Math.max(...records.map(({ ballot }) => ballot));
+  const wrong = sets.filter((damaged) => {
+    flip(...damaged);
+    const found = log.recover();
+    const head = records.findLast(
+      ({ kind, number }) => kind === 'head' && !damaged.some((spot) => Math.abs(spot) === number),
+    );
+    const isUnexplained = damaged.some((spot) => spot > (head?.number ?? 0));
+    const isRight = isUnexplained
+      ? found.amnesia !== null
+      : found.amnesia === null && found.promised === promise && log.forgottenIn(found).length === 0;
+    flip(...damaged);
+    return !isRight;
+  });
+  expect(wrong.slice(0, 5)).toEqual([]);
+});
+
+test.for<[string, number[], Record<number, number | null>, number]>([
+  ['promises and decided records', [2, 7, 12, 17], {}, 3],
+  ['the only value of a slot', [4], { 2: 10 }, 1],
+  ['the newer value of a slot', [10], { 3: 20 }, 2],
+  ['replaced values', [6, 9], {}, 3],
+  ['repeated values', [14, 15], {}, 3],
+  ['the payloads of repeated values', [-14, -15], {}, 3],
+  ['values in descending order', [-10, -4, 16], { 2: 10, 3: 20, 6: 20 }, 1],
+  ['the payload of a head', [-8], {}, 3],
+  ['a head between intact votes', [8], {}, 3],
+  ['a value and its copy in the next head', [10, 13], { 2: null, 3: null, 5: null }, 1],
+  ['a value and its copy, before newer values', [6, -8], { 2: null }, 1],
+])('losing %s makes exactly the affected slots faulty', ([, damaged, ballots, decidedUpTo]) => {
+  const { log, flip } = written(STORY);
+  flip(...damaged);
+  const faulty = Object.entries(ballots).map(([slot, ballot]) => ({ slot: Number(slot), ballot }));
+  const found = log.recover();
+  expect(found).toMatchObject({ amnesia: null, promised: 30, faulty, decidedUpTo, knownDecidedUpTo: 3 });
+  expect(found.accepted.map(({ slot }) => slot)).toEqual(
+    [1, 2, 3, 4, 6].filter((slot) => slot > decidedUpTo && !(slot in ballots)),
+  );
+  expect(found.index.decidedUpTo).toBe(decidedUpTo);
+  for (const { slot, ballot } of found.accepted) expect(found.index.undecidedBallot(slot)).toBe(ballot);
+});
+
+test('after an unexplained loss, only slots that were decided before it are known', () => {
+  const { log, flip } = written(STORY);
+  flip(10, -13, -18);
+  expect(log.recover()).toMatchObject({
+    amnesia: expect.stringContaining('record 10 is lost'),
+    knownDecidedUpTo: 1,
+    accepted: [],
+  });
+});
+
+test('a decided slot without a record is faulty, unless a snapshot covers it', () => {
+  const { log, flip } = written([[accepted(1, 10, 'a'), accepted(4, 10, 'd'), decided(3)]]);
+  flip(-2);
+  expect(log.recover().faulty.map(({ slot }) => slot)).toEqual([1, 2, 3]);
+  log.planner.trim({ snapshotSlot: 1, keepFrom: 1 });
+  log.stop();
+  expect(log.recover().faulty).toEqual([2, 3].map((slot) => ({ slot, ballot: null })));
+  log.planner.trim({ snapshotSlot: 4, keepFrom: 1 });
+  log.stop();
+  expect(log.recover()).toMatchObject({ faulty: [], decidedUpTo: 4, knownDecidedUpTo: 4 });
+});
+
+test.for<[string, string, number, (story: ReturnType<typeof written>) => unknown]>([
+  ['bitRot', 'the value of slot 2 is damaged', 4, ({ flip }) => flip(-4)],
+  ['bitRot', 'a head record is damaged', 5, ({ flip }) => flip(-5)],
+  ['bitRot', '72 bytes changed', 4, ({ flip }) => flip(4)],
+  ['lostWrite', '72 bytes are zero', 4, ({ bytesOf }) => bytesOf(4).fill(0)],
+  ['misdirectedWrite', '64 bytes hold a record', 7, ({ bytesOf }) => bytesOf(7).set(bytesOf(12))],
+])('%s is reported with its place: %s', ([kind, text, recordNumber, damage]) => {
+  const story = written(STORY);
+  damage(story);
+  const place = {
+    file: segmentFile(1),
+    offset: story.at(recordNumber).offset,
+    endOffset: story.at(recordNumber + 1).offset,
+  };
+  const { damages } = story.log.recover();
+  expect(damages).toEqual([{ kind, ...place, recordNumber, text: expect.stringContaining(text) }]);
+  expect(damageAlarms(damages)).toEqual([{ kind: 'logDamaged', text: expect.stringContaining(text) }]);
+});
+
+test.for([15, -15])('a torn tail is dropped from its first damaged record (%i), and raises no alarm', (spot) => {
+  const { log, flip, at } = written(STORY, { isStopped: false });
+  flip(spot);
+  const { offset } = at(15);
+  const droppedBytes = at(17).offset + RECORD_HEADER_BYTES - offset;
+  const found = log.recover();
+  expect(found).toMatchObject({
+    promised: 20,
+    accepted: [entry(4, 20, 'D')],
+    droppedBytes,
+    damages: [{ kind: 'tornTail', offset, text: expect.stringContaining('by a crash') }],
+    settle: { offset, zeroBytes: droppedBytes, remove: [] },
+    position: { offset, nextNumber: 15, life: 2, headNumber: 13, votes: [{ number: 14 }] },
+  });
+  expect(damageAlarms(found.damages)).toEqual([]);
+});
+
+test('a later batch proves that a record was synced, without the mark and even from a wrong place', () => {
+  const { log, flip, at, bytesOf, file } = written(STORY, { isStopped: false });
+  flip(10, 12);
+  expect(log.recover()).toMatchObject({ promised: 30, faulty: [{ slot: 3, ballot: 20 }] });
+  const later = bytesOf(16).slice();
+  file(1).fill(0, at(10).offset).set(later, 4000);
+  expect(log.recover().amnesia).toContain('record 12 was on disk once');
+});
+
+test('the first head after a crash repeats the last votes before it', () => {
+  const { log, flip } = written(STORY, { isStopped: false });
+  expect(log.recover().position.votes.map(({ number }) => number)).toEqual([14, 15, 16, 17]);
+  log.restart(log.recover());
+  log.stop();
+  flip(16, 17);
+  expect(log.recover()).toMatchObject({ promised: 30, faulty: [{ slot: 6, ballot: 20 }] });
+});
+
+test('a dropped record does not come back if the disk loses the zeros over it', () => {
+  const { log, flip, bytesOf } = written([[accepted(1, 10, 'a'), accepted(2, 10, 'b')]], { isStopped: false });
+  const dropped = bytesOf(3).slice();
+  flip(1);
+  log.restart(log.recover());
+  log.append(accepted(1, 20, 'A'));
+  log.run();
+  bytesOf(3).set(dropped);
+  expect(log.recover().accepted).toEqual([entry(1, 20, 'A')]);
+});
+
+test('a dropped segment does not come back either', () => {
+  const { log, file } = written([large(1), large(2)], { isStopped: false });
+  const dropped = file(2).slice();
+  file(2).fill(0, 0, 64);
+  const torn = log.recover();
+  expect(torn).toMatchObject({
+    settle: { zeroBytes: 0, remove: [2, 3].map(segmentFile) },
+    position: { readySegment: 1 },
+  });
+  expect(torn.droppedBytes).toBe(128 + 5064 + 64);
+  log.restart(torn);
+  log.run();
+  log.planner.vouch();
+  log.run();
+  file(2).set(dropped);
+  expect(log.recover()).toMatchObject({ decidedUpTo: 1, accepted: [] });
+});
+
+test('damage at the edges of segments is reported once, with its kind', () => {
+  const damagesAfter = (damage: (story: ReturnType<typeof written>) => unknown) => {
+    const story = written([1, 2, 3].map(large));
+    damage(story);
+    const { damages, amnesia, droppedBytes } = story.log.recover();
+    expect([amnesia, droppedBytes]).toEqual([null, 0]);
+    return damages;
+  };
+  const shorten = (segment: number, bytes: number) =>
+    damagesAfter(({ log, file }) => log.files.set(segmentFile(segment), file(segment).slice(0, bytes)));
+  expect(damagesAfter(({ bytesOf }) => bytesOf(3).fill(0))).toMatchObject([
+    { kind: 'lostWrite', file: segmentFile(1), offset: 5176, recordNumber: 3 },
+  ]);
+  expect(damagesAfter(({ flip }) => flip(3))).toMatchObject([{ kind: 'bitRot', recordNumber: 3 }]);
+  expect(damagesAfter(({ file }) => file(1).fill(1, 8000))).toMatchObject([{ kind: 'bitRot', file: segmentFile(1) }]);
+  expect(damagesAfter(({ file }) => file(2).set(file(3)))).toMatchObject([{ kind: 'misdirectedWrite' }]);
+  for (const file of [1, 2].map(segmentFile))
+    expect(damagesAfter(({ log }) => log.files.delete(file))).toMatchObject([
+      { kind: 'missingSegment', file, text: 'the file is missing' },
+    ]);
+  expect(shorten(1, 5240)).toMatchObject([{ kind: 'shortSegment', offset: 5240 }]);
+  expect(shorten(1, 3000)).toMatchObject([{ kind: 'bitRot', endOffset: 3000 }, { kind: 'shortSegment' }]);
+  expect(shorten(3, 7000)).toMatchObject([{ kind: 'shortSegment' }]);
+  expect(shorten(4, 100)).toEqual([]);
+  expect(damagesAfter(({ log }) => log.files.set(segmentFile(9000), new Uint8Array(SEGMENT_BYTES)))).toEqual([]);
+  expect(
+    damagesAfter(({ log, file }) => log.files.set(segmentFile(1), Buffer.concat([file(1), Buffer.of(1)]))),
+  ).toEqual([]);
+});
+
+test('garbage after the last record of a segment does not make the next segment a torn tail', () => {
+  const { log, file } = written([1, 2].map(large), { isStopped: false });
+  file(1).fill(1, 8000);
+  expect(log.recover()).toMatchObject({ decidedUpTo: 2, damages: [{ kind: 'bitRot', recordNumber: null }] });
+});
+
+test('a start keeps a prepared segment only if it is complete, and removes trimmed segments', () => {
+  const { log, file } = written([1, 2, 3].map(large));
+  const second = file(2);
+  log.planner.trim({ snapshotSlot: 2, keepFrom: 3 });
+  log.stop();
+  log.files.set(segmentFile(2), second);
+  expect(log.recover()).toMatchObject({
+    damages: [],
+    settle: { remove: [segmentFile(2)] },
+    position: { readySegment: 4, segments: [{ segment: 3, acceptedUpTo: 3 }] },
+  });
+  log.files.set(segmentFile(4), new Uint8Array(100));
+  expect(log.recover()).toMatchObject({ settle: { remove: [2, 4].map(segmentFile) }, position: { readySegment: 3 } });
+});
+
+test('a log without records begins in its first segment, and a log without segments is refused', () => {
+  const log = new LogUnderTest();
+  log.files.set(segmentFile(2), new Uint8Array(SEGMENT_BYTES));
+  expect(log.recover()).toMatchObject({
+    amnesia: null,
+    position: { segment: 1, votes: [] },
+    settle: { file: segmentFile(1) },
+  });
+  for (const segment of [1, 2]) log.files.delete(segmentFile(segment));
+  expect(log.recover().amnesia).toBe('the log is gone');
+});
+
+test('only an intact record of the right kind and in its place is read as a head or an entry', () => {
+  const { file, flip, salt, bytesOf } = written(STORY);
+  file(1).set(bytesOf(5), 4000);
+  flip(-18, -4);
+  expect(lastHead(file(1), { segment: 1, salt })?.coversFrom).toBe(8);
+  expect(lastHead(file(1).subarray(0, 200), { segment: 1, salt })?.coversFrom).toBe(1);
+  expect(lastHead(file(1), { segment: 2, salt })).toBeNull();
+  expect([2, 3, 4].map((number) => entryAt(bytesOf(number), 0, salt))).toEqual([null, entry(1, 10, 'a'), null]);
+});
+
+test('a value that changes while the log is being read stops the start', () => {
+  const { log, file, flip } = written(STORY);
+  const reads = [file(1).slice(), file(1)];
+  flip(16);
+  expect(() => recoverLog({ segments: [1], read: () => reads.shift() as Uint8Array }, log.onDisk()[1])).toThrow(
+    'slot 6 changed',
+  );
+});
