@@ -1,7 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { record, temporaryDisk } from '../../test/fixtures/power-cut/recording.ts';
+import { record } from '../../test/fixtures/power-cut/recording.ts';
+import { temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
 import { FolderStore } from './folder-store.ts';
 
 const PARTS = [Buffer.alloc(700, 'first'), Buffer.alloc(700, 'second')];

@@ -1,14 +1,11 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, test } from 'vitest';
 import { inspectData, ownerOf } from '../inspect/inspect.ts';
 import { noteDiskFailure } from './disk-failures.ts';
 import { randomFrom } from './log/log-under-test.ts';
-import { accepted, endOfLog, entry, offsetsOf, open, readAll, segmentPaths } from './storage-under-test.ts';
-
-// Hundreds of starts from a real disk, on a machine that may be busy.
-vi.setConfig({ testTimeout: 60_000 });
+import { accepted, endOfLog, entry, offsetsOf, open, openSmall, readAll, segmentPaths } from './storage-under-test.ts';
 
 let root: string;
 let dataDir: string;
@@ -23,7 +20,7 @@ const beginningOf = (path: string) => readFileSync(path).subarray(0, 1 << 20);
 const overwrite = (path: string, beginning: Buffer) => writeFileSync(path, beginning, { flag: 'r+' });
 
 test('the log cut at any byte of its last write keeps everything before it', async () => {
-  const { storage, write } = await open(dataDir);
+  const { storage, write } = await openSmall(dataDir);
   await write(accepted(1, 1025, 'one'));
   await write({ kind: 'decided', upTo: 1 });
   const before = endOfLog(dataDir);
@@ -39,7 +36,7 @@ test('the log cut at any byte of its last write keeps everything before it', asy
     torn.fill(0, cutAt);
     overwrite(segmentPaths(dataDir)[0] as string, torn);
     writeFileSync(join(root, 'data/synced'), mark);
-    const { storage: recovered } = await open(dataDir);
+    const { storage: recovered } = await openSmall(dataDir);
     expect(recovered.recovered).toEqual({ promised: 1025, decidedUpTo: 1, accepted: [], faulty: [] });
     await recovered.close();
   }
@@ -66,7 +63,7 @@ test('records after a torn tail are written over its remains', async () => {
 });
 
 test('a damaged record that was synced is a faulty slot under its ballot, wherever the damage is, until it is written anew', async () => {
-  const { storage, write } = await open(dataDir);
+  const { storage, write } = await openSmall(dataDir);
   for (let slot = 1; slot <= 5; slot++) await write(accepted(slot, 1025, `value ${slot}`));
   await write({ kind: 'decided', upTo: 4 });
   await storage.close();
@@ -78,7 +75,7 @@ test('a damaged record that was synced is a faulty slot under its ballot, wherev
       const damaged = Buffer.from(whole);
       damaged[offset + at] = (damaged[offset + at] as number) ^ 0x40;
       overwrite(path, damaged);
-      const { storage: found } = await open(dataDir);
+      const { storage: found } = await openSmall(dataDir);
       const slot = index + 1;
       expect(found.recovered, `slot ${slot}, byte ${at}`).toEqual({
         promised: 1025,
@@ -91,10 +88,10 @@ test('a damaged record that was synced is a faulty slot under its ballot, wherev
       expect(found.damages).toMatchObject([{ kind: 'bitRot', file: 'log/0000000000000001.log', offset }]);
       await found.close();
     }
-  const repairing = await open(dataDir);
+  const repairing = await openSmall(dataDir);
   await repairing.write(accepted(5, 1025, 'value 5'), { kind: 'decided', upTo: 5 });
   await repairing.storage.close();
-  const repaired = await open(dataDir);
+  const repaired = await openSmall(dataDir);
   expect(repaired.storage.recovered).toMatchObject({ decidedUpTo: 5, faulty: [] });
   expect(await readAll(repaired.storage, 1000)).toHaveLength(5);
   await repaired.storage.close();

@@ -1,7 +1,8 @@
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import { record, temporaryDisk } from '../../test/fixtures/power-cut/recording.ts';
+import { record } from '../../test/fixtures/power-cut/recording.ts';
+import { temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
 import { checkBirth, readBirth } from './birth.ts';
 import { createZeroed } from './files.ts';
 import { segmentFile } from './log/commands.ts';

@@ -1,7 +1,8 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { record, temporaryDisk } from '../../test/fixtures/power-cut/recording.ts';
+import { record } from '../../test/fixtures/power-cut/recording.ts';
+import { temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
 import { SUPERSEDED_FILE } from '../contract/salvage.ts';
 import { noteDiskFailure } from './disk-failures.ts';
 import { replaceFile, replaceFileSync } from './files.ts';

@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { beforeEach, expect, test } from 'vitest';
-import { record, temporaryDisk } from '../../test/fixtures/power-cut/recording.ts';
+import { record } from '../../test/fixtures/power-cut/recording.ts';
+import { temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
 import { DataDamagedError } from './errors.ts';
 import { openSnapshotStore, type SnapshotStore } from './snapshot-store.ts';
 

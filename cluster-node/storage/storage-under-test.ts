@@ -47,6 +47,8 @@ export async function open(dataDir: string, snapshotSlot = 0, options: Partial<S
   return { storage, write, stalls };
 }
 
+export const openSmall = (dataDir: string, snapshotSlot = 0) => open(dataDir, snapshotSlot, { sizes: smallSizes });
+
 export function entry(slot: number, ballot: number, text: string): Entry {
   const value = new Uint8Array(Buffer.from(text));
   return { slot, ballot, value, digest: crc32(value) };

@@ -1,0 +1,112 @@
+import {
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  truncateSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
+import { join, relative } from 'node:path';
+import { beforeEach, expect, onTestFinished, test } from 'vitest';
+import { failOnce, temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
+import { DataLockedError } from './errors.ts';
+import { lockDataFolder } from './lock.ts';
+import { segmentFile } from './log/commands.ts';
+import { decodeMark } from './log/mark.ts';
+import { saltOf } from './log/record.ts';
+import { accepted, entry, openSmall } from './storage-under-test.ts';
+
+let dataDir: string;
+beforeEach(() => {
+  dataDir = join(temporaryDisk(), 'data');
+});
+const at = (file: string) => join(dataDir, file);
+
+/** Segment 1 is full and segment 2 is in use. */
+async function running() {
+  const opened = await openSmall(dataDir);
+  const { storage, write } = opened;
+  onTestFinished(() => storage.close());
+  await write(accepted(1, 10, 'x'.repeat(3700)));
+  await write(accepted(2, 10, 'x'.repeat(200)));
+  const lost = async () => (await storage.files.lost(() => null)).map(({ path }) => relative(dataDir, path));
+  return { ...opened, lost };
+}
+
+test('each small file is missed, and is written again', async () => {
+  const { storage, lost } = await running();
+  for (const file of ['superblock', 'synced', 'lock', '../data-born.json']) {
+    rmSync(at(file));
+    expect([await lost(), storage.files.isSmall(at(file))]).toEqual([[file], true]);
+    const { syncedUpTo } = storage;
+    await storage.files.rewriteSmallFiles();
+    expect([await lost(), existsSync(at(file))]).toEqual([[], true]);
+    expect(decodeMark(readFileSync(at('synced')), saltOf(storage.superblock.incarnation))?.upTo).toBeGreaterThanOrEqual(
+      syncedUpTo,
+    );
+    expect(() => lockDataFolder(dataDir)).toThrow(DataLockedError);
+  }
+  expect(storage.files.isSmall(at(segmentFile(1)))).toBe(false);
+});
+
+test('only the mark and the segment in use may be modified', async () => {
+  const { lost } = await running();
+  utimesSync(at('superblock'), 1, 1);
+  expect(await lost()).toEqual(['superblock']);
+  for (const file of ['synced', segmentFile(1), segmentFile(2)]) utimesSync(at(file), 1, 1);
+  expect(await lost()).toEqual(['superblock', segmentFile(1)]);
+});
+
+test('a segment in use that is shortened or overwritten is lost', async () => {
+  const { storage, lost } = await running();
+  // No later head may land in the overwritten file.
+  await storage.close();
+  truncateSync(at(segmentFile(2)), 4000);
+  expect(await lost()).toEqual([segmentFile(2)]);
+  writeFileSync(at(segmentFile(2)), Buffer.alloc(4096));
+  void failOnce('openFileHandle', segmentFile(2), 'EMFILE');
+  expect(await lost()).toEqual([]);
+  expect(await lost()).toEqual([segmentFile(2)]);
+});
+
+test('a missing snapshot is lost, unless the node has dropped it during the check', async () => {
+  const { storage } = await openSmall(dataDir);
+  const snapshot = { path: at('snapshot') };
+  expect(await storage.files.lost(() => snapshot)).toEqual([{ ...snapshot, how: 'gone' }]);
+  const once = [snapshot];
+  expect(await storage.files.lost(() => once.pop() ?? null)).toEqual([]);
+  expect(await storage.files.lost(() => null)).toEqual([]);
+  await storage.close();
+});
+
+test('a directory that was moved is not created again, unlike one that was deleted', async () => {
+  const { storage, lost } = await running();
+  const expectMoveRefused = async () => {
+    renameSync(dataDir, `${dataDir}.moved`);
+    await expect(storage.files.rewriteSmallFiles()).rejects.toThrow('was moved away');
+    mkdirSync(dataDir);
+    await expect(storage.files.rewriteSmallFiles()).rejects.toThrow('was moved away');
+    renameSync(`${dataDir}.moved`, dataDir);
+  };
+  await expectMoveRefused();
+  rmSync(dataDir, { recursive: true });
+  await storage.files.rewriteSmallFiles();
+  await storage.dropOldLog({ segment: storage.beginAnew([entry(2, 10, 'b')]), slot: 1 });
+  expect([await lost(), storage.baseSlot, existsSync(at('snapshots'))]).toEqual([[], 1, true]);
+  await expectMoveRefused();
+});
+
+test('a new log replaces a prepared segment without a false alarm, and the old log is then gone', async () => {
+  const { storage, lost, write } = await running();
+  await write(accepted(3, 10, 'x'.repeat(1500)));
+  await storage.close();
+  const { storage: again } = await openSmall(dataDir);
+  renameSync(at(segmentFile(3)), at('elsewhere'));
+  expect(await lost()).toEqual([segmentFile(3)]);
+  await again.installSnapshot(3);
+  await again.dropOldLog({ segment: again.beginAnew([]), slot: 3 });
+  expect([existsSync(at(segmentFile(2))), await again.files.lost(() => null)]).toEqual([false, []]);
+  await again.close();
+});

@@ -1,0 +1,57 @@
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { failOnce, intercept, temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
+import {
+  createZeroed,
+  makeFolder,
+  readFully,
+  readInto,
+  removeDurably,
+  replaceFile,
+  replaceFileSync,
+  syncAncestors,
+  writeFully,
+} from './files.ts';
+
+test('short reads and writes are continued, and a write without progress fails', async () => {
+  const path = join(temporaryDisk(), 'file');
+  const handle = await open(path, 'w+');
+  for (const call of ['writeBuffer', 'read'] as const)
+    intercept(call, path, (real, args) => real(...args.with(3, Math.min(2, args[3] as number))));
+  await writeFully(handle, Buffer.from('abcde'), 1);
+  const bytes = Buffer.alloc(9);
+  expect(bytes.toString('utf8', 0, await readFully(handle, bytes, 2))).toBe('bcde');
+  expect([9, 3].map((size) => String(readInto(Buffer.alloc(size), path)))).toEqual(['\0abcde', '\0ab']);
+  intercept('writeBuffer', path, async () => 0);
+  await expect(writeFully(handle, bytes, 7)).rejects.toThrow('offset 7');
+  await handle.close();
+});
+
+test.for([replaceFile, replaceFileSync])('%o is private and does not sync by default', async (replace) => {
+  const path = join(temporaryDisk(), 'file');
+  void failOnce('fsync', '', 'EIO');
+  await replace(path, 'text');
+  expect([readFileSync(path, 'utf8'), statSync(path).mode & 0o777]).toEqual(['text', 0o600]);
+});
+
+test('a zeroed file has exactly its size, and removing it twice is no error', async () => {
+  const root = temporaryDisk();
+  const path = join(root, 'file');
+  await createZeroed(path, 1_100_000);
+  expect(statSync(path).size).toBe(1_100_000);
+  await removeDurably([path, path]);
+  expect(readdirSync(root)).toEqual([]);
+});
+
+test('a new directory is private, and needs its parent but no permission to read it', async () => {
+  const root = temporaryDisk();
+  const path = join(root, 'new');
+  await expect(makeFolder(join(path, 'below'))).rejects.toThrow('ENOENT');
+  await makeFolder(path);
+  expect(statSync(path).mode & 0o777).toBe(0o700);
+  await Promise.all([failOnce('openFileHandle', root, 'EACCES'), syncAncestors(path)]);
+  void failOnce('fsync', root, 'EIO');
+  await expect(syncAncestors(path)).rejects.toThrow('EIO');
+});

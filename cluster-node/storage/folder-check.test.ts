@@ -1,0 +1,79 @@
+import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeEach, expect, test } from 'vitest';
+import { failOnce, intercept, temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
+import { checkDataFolder, checkKind, checkKinds } from './folder-check.ts';
+import { segmentFile } from './log/commands.ts';
+
+let root: string;
+beforeEach(() => {
+  root = temporaryDisk();
+});
+const at = (name: string) => join(root, name);
+const check = () => checkDataFolder(root, at('../born.json'));
+const mismatch = (code: string) =>
+  expect.objectContaining({ name: 'DataMismatchError', cause: expect.objectContaining({ code }) });
+
+test.for([
+  'superblock',
+  'synced.tmp',
+  '../born.json',
+  '../born.json.tmp',
+  segmentFile(1),
+  'snapshots/1.snapshot',
+  'snapshots/1.incoming',
+  'snapshots/writing.tmp',
+])('%s must be a file', (name) => {
+  mkdirSync(at(name), { recursive: true });
+  expect(check).toThrow(`${at(name)} is a folder where a file should be`);
+  rmSync(at(name), { recursive: true });
+  writeFileSync(at(name), '');
+  expect(check).not.toThrow();
+});
+
+test.for(['log', 'snapshots', '.'])('%s must be a directory', (name) => {
+  rmSync(at(name), { recursive: true, force: true });
+  writeFileSync(at(name), '');
+  expect(() => checkKinds(root)).toThrow('is a file where a folder should be');
+});
+
+test('unknown names and vanished files are ignored', () => {
+  for (const name of [
+    'other',
+    'log/other',
+    'snapshots/1.snapshot.old',
+    'snapshots/my-writing.tmp',
+    'snapshots/writing.tmp2',
+  ])
+    mkdirSync(at(name), { recursive: true });
+  expect(check).not.toThrow();
+  const restore = intercept('readdir', root, () => ['superblock']);
+  expect(() => checkKinds(root)).not.toThrow();
+  restore();
+});
+
+test('a small file may have up to 1 MiB', () => {
+  writeFileSync(at('synced'), Buffer.alloc(1 << 20));
+  check();
+  writeFileSync(at('synced'), 'x', { flag: 'a' });
+  expect(check).toThrow('has 1048577 bytes');
+});
+
+test('a device and a dangling link are refused', () => {
+  expect(() => checkKind('/dev/null', 'file')).toThrow('is a device');
+  symlinkSync(at('nowhere'), at('synced'));
+  expect(check).toThrow(mismatch('ENOENT'));
+});
+
+test('missing permissions and a read-only file system keep their error code', () => {
+  void failOnce('access', root, 'EACCES');
+  expect(check).toThrow(mismatch('EACCES'));
+  void failOnce('access', root, 'EACCES');
+  expect(check).toThrow(`by user ${process.getuid?.()}`);
+  void failOnce('access', root, 'EROFS');
+  expect(check).toThrow(/^EROFS/);
+  void failOnce('stat', root, 'EACCES');
+  expect(check).toThrow(/^EACCES/);
+  void failOnce('stat', 'absent', 'EIO');
+  expect(() => checkKind(at('absent'), 'file')).toThrow(mismatch('EIO'));
+});

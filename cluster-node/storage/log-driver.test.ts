@@ -1,0 +1,201 @@
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { expect, onTestFinished, test } from 'vitest';
+import { failOnce, intercept, systemError, temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
+import { InjectedDiskError } from './disk-gate.ts';
+import { LogClosedError } from './errors.ts';
+import { MARK_FILE, segmentFile } from './log/commands.ts';
+import { EntryIndex } from './log/entry-index.ts';
+import { decodeMark, newMark } from './log/mark.ts';
+import { emptyPosition } from './log/position.ts';
+import { LogDriver } from './log-driver.ts';
+import { accepted, smallSizes } from './storage-under-test.ts';
+
+const HOUR_MS = 3_600_000;
+const codeOf = (error: unknown) => (error as NodeJS.ErrnoException).code;
+
+function start() {
+  const dataDir = temporaryDisk();
+  const at = (file: string) => join(dataDir, file);
+  mkdirSync(at('log'));
+  writeFileSync(at(segmentFile(1)), Buffer.alloc(smallSizes.segmentBytes));
+  writeFileSync(at(MARK_FILE), newMark(0));
+  const events: string[] = [];
+  const durations: number[] = [];
+  const driver = new LogDriver({
+    dataDir,
+    ...smallSizes,
+    position: emptyPosition(0),
+    index: new EntryIndex(),
+    events: {
+      onDurable: (upTo, tookMs) => {
+        events.push(`durable ${upTo}`);
+        durations.push(tookMs);
+      },
+      onStalled: (isStalled, error) => events.push(isStalled ? `stalled ${codeOf(error)}` : 'resumed'),
+      onFatal: (error) => events.push(`fatal ${codeOf(error)}`),
+    },
+  });
+  onTestFinished(() => driver.close());
+  const append = (slot: number, bytes = 1) =>
+    driver.append([{ sequence: slot, record: accepted(slot, 10, 'x'.repeat(bytes)) }]);
+  return {
+    driver,
+    events,
+    durations,
+    at,
+    append,
+    write: (slot: number, bytes = 1) => {
+      append(slot, bytes);
+      driver.flush();
+    },
+    seen: (event: string) => expect.poll(() => events, { interval: 5 }).toContain(event),
+    mark: () => decodeMark(readFileSync(at(MARK_FILE)), 0)?.upTo,
+    /** Whether the driver would report a pending write in an hour, and then with the right duration. */
+    isPending: (sinceMs: number) => {
+      const nowMs = performance.now();
+      const ms = driver.writingForMs(nowMs + HOUR_MS);
+      expect(ms === 0 || (ms >= HOUR_MS && ms <= HOUR_MS + nowMs - sinceMs), `${ms} ms`).toBe(true);
+      return ms > 0;
+    },
+  };
+}
+
+test('a write is reported once, and a head and the mark follow by themselves', async () => {
+  const { driver, write, events, mark, at, durations, isPending } = start();
+  const sinceMs = performance.now();
+  write(1);
+  isPending(sinceMs);
+  await expect.poll(() => mark() === 3 && !driver.planner.needsVouching).toBe(true);
+  expect([events, driver.lastWrite?.file, isPending(sinceMs)]).toEqual([['durable 1'], segmentFile(1), false]);
+  expect(durations[0]).toBeGreaterThan(0);
+  writeFileSync(at(MARK_FILE), newMark(0));
+  driver.onMarkReplaced(0);
+  await expect.poll(mark).toBe(3);
+});
+
+test('closing writes and vouches for what was appended, and nothing is written afterwards', async () => {
+  const { driver, append, write, events, mark } = start();
+  append(1);
+  await driver.until(() => true);
+  await driver.close();
+  write(2);
+  await nextTurn();
+  expect([events, mark()]).toEqual([['durable 1'], 3]);
+});
+
+test.for(['attend', 'flush'] as const)(
+  'a write that nobody awaits is reported after %s, and the next one at once',
+  async (call) => {
+    const { driver, append, events, seen, at } = start();
+    append(1);
+    driver.flush(false);
+    append(2);
+    driver.flush(false);
+    await expect.poll(() => driver.writingForMs(performance.now() + 1)).toBe(0);
+    await nextTurn();
+    expect([events, readFileSync(at(segmentFile(1))).includes('SYNR')]).toEqual([[], true]);
+    driver[call]();
+    await seen('durable 2');
+  },
+);
+
+test('a delayed write is pending, is not durable, and includes the delay in its duration', async () => {
+  const { driver, write, events, seen, isPending, durations } = start();
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const remove = driver.gate.add(() => promise);
+  const sinceMs = performance.now();
+  write(1);
+  const heldFromMs = performance.now();
+  await nextTurn();
+  expect([events, isPending(sinceMs), driver.gate.isOpen]).toEqual([[], true, false]);
+  const heldMs = performance.now() - heldFromMs;
+  remove();
+  resolve();
+  await seen('durable 1');
+  expect(durations[0]).toBeGreaterThan(heldMs);
+  expect(durations[0]).toBeLessThan(performance.now() - sinceMs);
+  await expect.poll(() => isPending(sinceMs)).toBe(false);
+  expect(driver.gate.isOpen).toBe(true);
+});
+
+test('a write that lacks space or a descriptor is retried, and each cause is reported once', async () => {
+  const { driver, write, events, seen, isPending, at } = start();
+  const codes = ['ENOSPC', 'EDQUOT', 'EMFILE'];
+  driver.gate.add(async () => {
+    if (codes.length > 0) throw systemError(codes.shift() as string);
+  });
+  const sinceMs = performance.now();
+  write(1);
+  await nextTurn();
+  expect([codes.length, isPending(sinceMs)]).toEqual([2, false]);
+  await seen('stalled EMFILE');
+  expect(isPending(sinceMs) || events.includes('durable 1')).toBe(true);
+  await seen('durable 1');
+  expect(events).toEqual(['stalled ENOSPC', 'resumed', 'stalled EMFILE', 'resumed', 'durable 1']);
+  expect(readFileSync(at(segmentFile(1))).includes('SYNR')).toBe(true);
+});
+
+test('a failed write is never retried or reported as durable', async () => {
+  const { driver, write, events, seen, mark } = start();
+  const remove = driver.gate.add(() => Promise.reject(new InjectedDiskError('EIO', 'f-1')));
+  write(1);
+  await seen('fatal EIO');
+  remove();
+  write(2);
+  await driver.close();
+  expect([events, mark()]).toEqual([['fatal EIO'], 0]);
+});
+
+test('a failed sync of the next segment stops the writes to the current one too', async () => {
+  const { driver, write, events, seen, at } = start();
+  void failOnce('fsync', segmentFile(2), 'EIO');
+  write(1, 1500);
+  await seen('fatal EIO');
+  write(2);
+  await driver.close();
+  expect([events, existsSync(at(segmentFile(2)))]).toEqual([['durable 1', 'fatal EIO'], false]);
+});
+
+test('a segment that does not fit stalls the log only once a write needs it', async () => {
+  const { write, events, seen, isPending } = start();
+  const sinceMs = performance.now();
+  let attempts = 0;
+  const free = intercept('writeBuffer', segmentFile(2), () => {
+    attempts++;
+    return Promise.reject(systemError('ENOSPC'));
+  });
+  write(1, 3000);
+  await expect.poll(() => attempts).toBeGreaterThan(1);
+  expect(events).toEqual(['durable 1']);
+  write(2, 3000);
+  await seen('stalled ENOSPC');
+  expect(isPending(sinceMs)).toBe(true);
+  free();
+  await seen('durable 2');
+  expect(events).toEqual(['durable 1', 'stalled ENOSPC', 'resumed', 'durable 2']);
+});
+
+test('closing gives up on a full disk, and tells those who wait', async () => {
+  const { driver, write, events } = start();
+  driver.gate.add(() => Promise.reject(systemError('ENOSPC')));
+  write(1);
+  const waiting = driver.until(() => driver.planner.durableUpTo > 0).catch((error: unknown) => error);
+  await driver.close();
+  expect([await waiting, events]).toEqual([expect.any(LogClosedError), []]);
+});
+
+test('a missing segment is created and reported once, but a missing mark is left alone', async () => {
+  const { driver, write, seen, at } = start();
+  for (const file of [segmentFile(1), MARK_FILE]) rmSync(at(file));
+  let attempts = 0;
+  intercept('openFileHandle', MARK_FILE, (real, args) => {
+    attempts++;
+    return real(...args);
+  });
+  write(1);
+  await seen('durable 1');
+  await expect.poll(() => attempts).toBeGreaterThan(1);
+  expect([driver.takeMissed(), driver.takeMissed(), existsSync(at(MARK_FILE))]).toEqual([[segmentFile(1)], [], false]);
+});

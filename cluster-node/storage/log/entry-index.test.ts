@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest';
+import { EntryIndex } from './entry-index.ts';
+
+const at = (offset: number) => ({ segment: offset + 1, offset });
+
+test('the highest ballot counts, then the later record, until the slot is decided', () => {
+  const index = new EntryIndex();
+  index.accepted(1, 20, at(8));
+  index.accepted(1, 20, at(16));
+  index.accepted(1, 10, at(24));
+  index.decided(1);
+  index.accepted(1, 30, at(32));
+  expect(index.find(1)).toEqual(at(16));
+  index.forget(1);
+  index.accepted(1, 0, at(40));
+  expect(index.find(1)).toEqual(at(40));
+});
+
+test.for([2, 1e12])('deciding up to slot %i releases the ballots up to it', (upTo) => {
+  const index = new EntryIndex();
+  const slots = [1, upTo, upTo + 1];
+  for (const slot of slots) index.accepted(slot, 10, at(8));
+  index.decided(upTo);
+  index.decided(1);
+  expect([index.decidedUpTo, ...slots.map((slot) => index.undecidedBallot(slot))]).toEqual([upTo, 0, 0, 10]);
+});
+
+test('forgetting and trimming affect no other slot, across chunks', () => {
+  const index = new EntryIndex();
+  const slots = [1, 4095, 4096, 4097, 4098, 8191, 8192];
+  for (const slot of slots) index.accepted(slot, 10, at(slot));
+  expect(slots.map((slot) => index.find(slot))).toEqual(slots.map(at));
+  index.forget(4098);
+  index.forget(100_000);
+  index.trimBelow(4097);
+  index.trimBelow(2);
+  expect([...slots, 100_000].filter((slot) => index.find(slot) !== null)).toEqual([4097, 8191, 8192]);
+  expect(index.undecidedBallot(4098)).toBe(0);
+});

@@ -1,0 +1,96 @@
+import { hash } from 'node:crypto';
+import { expect, test } from 'vitest';
+import { readSafeInteger, writeSafeInteger } from '../safe-integer.ts';
+import { BatchMemory } from './batch-memory.ts';
+import { segmentOf } from './commands.ts';
+import { headAt, headBytes, putHead } from './head.ts';
+import { History, LogUnderTest, randomFrom } from './log-under-test.ts';
+import { decodeMark, encodeMark, newMark } from './mark.ts';
+import { frameOf, headerAt, putHeader, putSafeInteger, safeIntegerAt } from './record.ts';
+
+const LARGE = 2 ** 40;
+
+test('a history is stored in the bytes that release 0.4.0 writes', () => {
+  const log = new LogUnderTest();
+  const history = new History(randomFrom(1));
+  for (let step = 1; step <= 200; step++) {
+    history.step(log);
+    if (step % 7 === 0) log.run();
+    if (step === 100) log.planner.trim({ snapshotSlot: 60, keepFrom: 50 });
+    if (step % 49 === 0) log.restart(log.recover());
+  }
+  log.stop();
+  expect(hash('sha256', Buffer.concat([...log.files.values()]))).toBe(
+    '0c90cf22635b9ebd8ea7562144880855b7890a2b0892afe208c772ae1557db2a',
+  );
+});
+
+test('a header reads back, but not with a changed byte, a missing byte or another salt', () => {
+  const numbers = { number: LARGE + 1, syncedUpTo: LARGE, slot: LARGE + 2, ballot: LARGE + 3 };
+  const header = { kind: 'accepted', payloadBytes: 1, segment: 2, offset: 8, digest: 4, life: 5, ...numbers } as const;
+  const frame = frameOf(new Uint8Array(72));
+  putHeader(frame, 8, { header, salt: 7 });
+  expect(headerAt(frame, 8, 7)).toEqual(header);
+  expect([headerAt(frame, 8, 6), headerAt(frameOf(frame.bytes.subarray(0, 71)), 8, 7)]).toEqual([null, null]);
+  for (let at = 8; at < 72; at++)
+    expect(headerAt(frameOf(frame.bytes.with(at, ~(frame.bytes[at] as number))), 8, 7)).toBeNull();
+});
+
+test('a head reads back', () => {
+  const votes = [1, 2].map((at) => ({ number: LARGE + at, slot: at, ballot: LARGE - at, digest: 10 + at }));
+  const head = { baseSlot: 3, keptFrom: 4, acceptedUpTo: 5, coversFrom: LARGE, firstSegment: 6, votes };
+  const frame = frameOf(new Uint8Array(8 + headBytes(2)));
+  putHead(frame, 8, head);
+  expect(headAt(frame, 8)).toEqual(head);
+});
+
+test('the mark is the higher of its intact copies', () => {
+  const file = Buffer.concat([encodeMark(5, 7), encodeMark(9, 7)]);
+  expect(decodeMark(file, 7)).toEqual({ upTo: 9, slot: 1 });
+  expect(decodeMark(file.subarray(0, 4116), 7)?.upTo).toBe(9);
+  for (let at = 4096; at < 4116; at++)
+    for (const damaged of [file.subarray(0, at), file.with(at, ~(file[at] as number))])
+      expect(decodeMark(damaged, 7)).toEqual({ upTo: 5, slot: 0 });
+  expect([decodeMark(file, 8), decodeMark(newMark(7), 7)?.upTo]).toEqual([null, 0]);
+});
+
+test.for([
+  { write: writeSafeInteger, read: readSafeInteger },
+  {
+    write: (bytes: Buffer, value: number, at: number) => putSafeInteger(frameOf(bytes), at, value),
+    read: (bytes: Buffer, at: number) => safeIntegerAt(frameOf(bytes), at),
+  },
+])('integers are little-endian, unsigned and safe (%#)', ({ write, read }) => {
+  const bytes = Buffer.alloc(16);
+  for (const value of [0, 2 ** 32 - 1, 2 ** 32, Number.MAX_SAFE_INTEGER]) {
+    write(bytes, value, 8);
+    expect([bytes.readBigUInt64LE(8), read(bytes, 8)]).toEqual([BigInt(value), value]);
+  }
+  for (const value of [-1, 0.5, 2 ** 53]) expect(() => write(bytes, value, 8)).toThrow('not a safe');
+  bytes.writeBigUInt64LE(2n ** 53n);
+  expect(read(bytes, 0)).toBeNaN();
+});
+
+test('only the exact name of a segment counts as one', () => {
+  const name = '0000000000000012.log';
+  expect([name, `x${name}`, `${name}.bak`, '12.log', '9999999999999999.log'].map(segmentOf)).toEqual([
+    12,
+    null,
+    null,
+    null,
+    null,
+  ]);
+});
+
+test.for([
+  [100, 8],
+  [400, 3],
+  [101, 3],
+  [401, 0],
+] as const)('of ten batch buffers of %i bytes, %i are used again', ([bytes, reused]) => {
+  const memory = new BatchMemory(100);
+  const takeTen = () => Array.from({ length: 10 }, () => memory.take(bytes));
+  const first = takeTen();
+  for (const one of first) memory.giveBack(one);
+  expect(new Set([...first, ...takeTen()].map(({ buffer }) => buffer)).size).toBe(20 - reused);
+});

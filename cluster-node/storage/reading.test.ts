@@ -1,0 +1,174 @@
+/** Reading entries and figures from an open log, including the segments that the start has skipped. */
+import { readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeEach, expect, onTestFinished, test } from 'vitest';
+import { failOnce, intercept, temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
+import { LogClosedError } from './errors.ts';
+import { segmentFile } from './log/commands.ts';
+import type { Storage } from './storage.ts';
+import { accepted, entry, openSmall } from './storage-under-test.ts';
+
+const SLOTS = [1, 2, 3, 4, 5, 6, 7, 8];
+const RECORD_BYTES = 1464;
+const textOf = (slot: number) => `value ${slot}`.padEnd(1400);
+const entries = (...slots: number[]) => slots.map((slot) => entry(slot, 10, textOf(slot)));
+
+let root: string;
+const pathOf = (segment: number) => join(root, segmentFile(segment));
+
+// Each of four segments holds two slots.
+beforeEach(async () => {
+  root = temporaryDisk();
+  const { storage, write } = await openSmall(root);
+  await write(...SLOTS.map((slot) => accepted(slot, 10, textOf(slot))), { kind: 'decided', upTo: 8 });
+  await storage.close();
+});
+
+async function start(snapshotSlot = 0) {
+  const opened = await openSmall(root, snapshotSlot);
+  onTestFinished(() => opened.storage.close());
+  return opened;
+}
+
+test('a page is bounded by its size or its buffer, and costs one read per segment', async () => {
+  const { storage } = await start();
+  let reads = 0;
+  intercept('read', '.log', (real, args) => {
+    if (args[2] === 0) reads++;
+    return real(...args);
+  });
+  expect([await storage.readEntries(1, Infinity), reads]).toEqual([entries(...SLOTS), 4]);
+  expect(await Promise.all([storage.readEntries(2, 2800), storage.readEntries(5, 2799)])).toEqual([
+    entries(2, 3),
+    entries(5),
+  ]);
+  for (const [bytes, slots] of [
+    [10, [1, 2]],
+    [100, [1, 2]],
+    [RECORD_BYTES, [1]],
+    [9000, [1, 2]],
+  ] as const) {
+    const memory = Buffer.alloc(bytes);
+    const page = await storage.readEntries(1, Infinity, memory);
+    expect([page, page[0]?.value.buffer === memory.buffer]).toEqual([entries(...slots), bytes >= RECORD_BYTES]);
+  }
+});
+
+test('an entry that was written after the last read is found', async () => {
+  const { storage, write } = await start();
+  await storage.readEntries(8, 1);
+  await write(accepted(9, 10, 'new'), { kind: 'decided', upTo: 9 });
+  expect(await storage.readEntries(9, 1)).toEqual([entry(9, 10, 'new')]);
+});
+
+test('a misplaced or shortened record is damaged, and a failed read is an error', async () => {
+  const { storage } = await start();
+  writeFileSync(pathOf(2), readFileSync(pathOf(3)));
+  truncateSync(pathOf(3), 1000);
+  for (const slot of [3, 5, 6]) {
+    await expect(storage.readEntries(slot, 1)).rejects.toThrow(`${pathOf(Math.ceil(slot / 2))}, offset`);
+    const faulty = { slot, state: 'faulty', ballot: slot === 5 ? 10 : null };
+    expect([await storage.held.entry(slot), await storage.held.window({ fromSlot: slot, upToSlot: slot })]).toEqual([
+      faulty,
+      [faulty],
+    ]);
+  }
+  for (const read of [() => storage.readEntries(1, 1), () => storage.held.entry(1)]) {
+    void failOnce('openFileHandle', pathOf(1), 'EIO');
+    await expect(read()).rejects.toThrow('EIO');
+    await expect(storage.readEntries(5, 1)).rejects.toThrow('is damaged');
+  }
+});
+
+test('a slot that is trimmed while it is shown is left out', async () => {
+  const { storage } = await start();
+  for (const slot of [1, 2]) {
+    const restore = intercept('read', pathOf(1), async (real, args) => {
+      restore();
+      await storage.trimBelow(slot, 0);
+      return slot === 1 ? real(...args) : Promise.reject(new Error('gone'));
+    });
+    expect(await storage.held.entry(slot)).toBeNull();
+  }
+});
+
+test.for<[string, (storage: Storage, slot: number) => Promise<unknown>]>([
+  ['a page', async (storage, slot) => (await storage.readEntries(slot, 1))[0]],
+  ['an entry', (storage, slot) => storage.held.entry(slot)],
+  ['a window', async (storage, slot) => (await storage.held.window({ fromSlot: slot, upToSlot: slot }))[0]],
+])('%s reads the skipped segments only if it needs them', async ([, read]) => {
+  const { storage } = await start(5);
+  await storage.trimBelow(3, 0);
+  await expect(storage.readEntries(3, 1)).rejects.toThrow('in a snapshot only');
+  expect([await read(storage, 5), storage.sealed.upTo]).toMatchObject([{ slot: 5, ballot: 10 }, 4]);
+  expect([await read(storage, 4), storage.sealed.upTo]).toMatchObject([{ slot: 4, ballot: 10 }, 0]);
+  expect(storage.damages).toEqual([]);
+});
+
+test('the check of skipped segments waits for a descriptor, and reports a missing file', async () => {
+  const { storage } = await start(5);
+  expect(storage.damages).toEqual([]);
+  rmSync(pathOf(1));
+  void failOnce('openFileHandle', pathOf(2), 'EMFILE');
+  await storage.sealed.run();
+  expect(storage.damages).toMatchObject([{ kind: 'missingSegment', file: segmentFile(1) }]);
+  expect(await storage.readEntries(3, 1)).toEqual(entries(3));
+  await expect(storage.readEntries(1, 1)).rejects.toThrow(`${root}: the entry of slot 1 is damaged`);
+});
+
+test('the check of skipped segments ends with a disk error, or when the log is closed', async () => {
+  const { storage } = await start(5);
+  void failOnce('read', pathOf(1), 'EIO');
+  await expect(storage.sealed.run()).rejects.toThrow('EIO');
+  await storage.close();
+  const { storage: again } = await start(5);
+  let failure: unknown;
+  again.sealed.run().catch((error: unknown) => (failure = error));
+  await again.sealed.close();
+  expect(failure).toBeInstanceOf(LogClosedError);
+});
+
+test('distances in the log are exact, or in whole segments where those were skipped', async () => {
+  const { storage } = await start(5);
+  const pairs = [
+    [5, 7],
+    [5, 6],
+    [6, 5],
+    [1, 4],
+    [2, 3],
+    [0, 4],
+    [5, 9],
+  ] as const;
+  expect(pairs.map(([from, to]) => storage.bytesBetween(from, to))).toEqual([
+    4096,
+    RECORD_BYTES + 128,
+    0,
+    4096,
+    4096,
+    0,
+    0,
+  ]);
+});
+
+test('the figures follow what was found, what waits, and which votes are durable', async () => {
+  const { storage, write } = await start();
+  expect(storage.found).toEqual({ promised: 10, decidedUpTo: 8, undecided: 0, faulty: 0, droppedBytes: 0 });
+  expect([storage.foundUpTo, storage.writingForMs(1), storage.gate.isOpen]).toEqual([storage.syncedUpTo, 0, true]);
+  await write({ kind: 'decided', upTo: 8 });
+  expect(storage.votedUpTo).toBe(storage.foundUpTo);
+  storage.append([{ sequence: 2, record: { kind: 'promised', ballot: 20 } }]);
+  storage.append([{ sequence: 3, record: { kind: 'decided', upTo: 8 } }]);
+  storage.flush(false);
+  expect([storage.unsyncedRecords, storage.unsyncedBytes]).toEqual([2, 232]);
+  storage.attend();
+  await expect.poll(() => storage.unsyncedRecords).toBe(0);
+  expect(storage.votedUpTo).toBe(storage.syncedUpTo);
+});
+
+test('a start restores the size of a short segment, and a refusal names up to three damaged places', async () => {
+  truncateSync(pathOf(4), 3900);
+  await (await start()).storage.close();
+  expect(statSync(pathOf(4)).size).toBe(4096);
+  for (const segment of [1, 2, 3, 4]) writeFileSync(pathOf(segment), Buffer.alloc(4096, 1));
+  await expect(start()).rejects.toThrow(/\((log\/\d+\.log, offset 8: bitRot(; )?){3}\)/);
+});
