@@ -1,15 +1,23 @@
 /** The small files that a node keeps outside `storage/`. Each must survive a power cut once its writer has returned. */
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
 import { readTree } from '../test/fixtures/power-cut/disk-model.ts';
 import { record } from '../test/fixtures/power-cut/recording.ts';
 import { temporaryDisk } from '../test/fixtures/temporary-disk.ts';
+import type { Alert } from './alerts/alert.ts';
+import { AlertThread } from './alerts/alert-thread.ts';
+import type { NamedMember } from './alerts/report.ts';
+import { mapFigures, nodeFigures } from './contract/recording.ts';
+import type { NodeGlance } from './contract/sample.ts';
 import { DeviceWatch } from './hardware/devices/device-watch.ts';
 import { DriveWatch } from './hardware/drive-watch.ts';
 import { writeSeedFile } from './inspect/seed-file.ts';
 import { KeyValueMachine } from './machine/machine.ts';
 import { noteDiskExit } from './recorder/disk-exits.ts';
+import { filePath, recorderFolder } from './recorder/format.ts';
+import { Recorder } from './recorder/recorder.ts';
 import { TrackWriter } from './recorder/track-writer.ts';
 import { KnownDisks } from './runtime/members/known-disks.ts';
 import { Revocations } from './runtime/members/revocations.ts';
@@ -84,4 +92,55 @@ test('an expired quarantine does not come back', async () => {
   const root = temporaryDisk();
   await enterQuarantine(root, quarantine);
   await expectDurable(root, () => leaveQuarantine(root, { ...quarantine, atUnixMs: 0 }));
+});
+
+test('the flight record is durable after ten seconds of samples', async () => {
+  const dataDir = temporaryDisk();
+  const read = () =>
+    (['events', 'seconds'] as const).map((track) => readFileSync(filePath(recorderFolder(dataDir), track, 1), 'utf8'));
+  const run = await record<string[] | null>(dataDir, null, async (acknowledge) => {
+    const recorder = new Recorder({ dataDir, logger });
+    await recorder.begin();
+    recorder.sample({ ...mapFigures(nodeFigures, () => 1), spanMs: 10_000, peers: [] });
+    await recorder.written();
+    acknowledge(read());
+  });
+  await run.cutEverywhere((written) => {
+    if (written !== null) expect(read()).toEqual(written);
+  });
+});
+
+test('a change to the list of alerts survives', async () => {
+  const expired: Alert = {
+    key: 'old',
+    condition: 'noMargin',
+    round: 1,
+    sightings: 1,
+    title: '',
+    pastTitle: '',
+    text: '',
+    where: '',
+    nodeIds: [],
+    openedBy: 1,
+    sinceUnixMs: 1,
+    endedAtUnixMs: 2,
+    relapses: 0,
+    missedSinceUnixMs: null,
+    wasCutOff: false,
+    audience: [],
+    told: {},
+  };
+  const self: NamedMember = { memberSlot: 1, nodeId: 'n-test0001', name: 'one', address: '127.0.0.1', role: 'voter' };
+  const glance: Partial<NodeGlance> = { believedLeader: 1, peers: [], activeAlarms: [], faults: [] };
+  await expectDurable(temporaryDisk(), (root) => {
+    const data = {
+      cluster: { clusterId: 'c-test0001', name: 'test' },
+      self,
+      electionTimeoutMs: 1000,
+      keptPath: join(root, 'alerts'),
+    };
+    const thread = new AlertThread(data, JSON.stringify([expired]), () => undefined);
+    thread.take({ kind: 'look', glance: glance as NodeGlance, members: [self] });
+    return thread.keep();
+  });
 });

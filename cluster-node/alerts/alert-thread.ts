@@ -28,7 +28,7 @@ export async function serveAlerts(): Promise<number> {
   return 0;
 }
 
-class AlertThread {
+export class AlertThread {
   readonly #data: ThreadData;
   readonly #post: (message: FromThread) => void;
   readonly #alerter: Alerter;
@@ -38,7 +38,7 @@ class AlertThread {
   readonly #tests = new Map<string, Map<string, Promise<AlertTest>>>();
 
   // A disk that hangs holds one write.
-  readonly #keep = singleFlight(async () => {
+  readonly keep = singleFlight(async () => {
     const { version, text } = this.#alerter.kept;
     if (version === this.#keptVersion) return;
     await writeFileDurably(this.#data.keptPath, Buffer.from(text()));
@@ -88,7 +88,7 @@ class AlertThread {
     const gossip = this.#alerter.look({ monotonicMs, unixMs: Date.now(), vitals, members });
     this.#post({ kind: 'looked', gossip, status: this.#alerter.status, unheard: this.#alerter.unheard });
     // On a full disk alerts go on from memory, and the next look tries again.
-    this.#keep().catch(() => undefined);
+    this.keep().catch(() => undefined);
   }
 
   async #test({ id, testId, receiver: only }: Extract<ToThread, { kind: 'test' }>): Promise<void> {

@@ -10,6 +10,7 @@ import { canChangeUser, createSandboxes, type Sandbox } from './sandbox.ts';
 import { machine } from './targets/machine.ts';
 import { paxos } from './targets/paxos.ts';
 import { storage } from './targets/storage.ts';
+import { syncs } from './targets/syncs.ts';
 import type { Target } from './targets/target.ts';
 import { measureTests, Trial, type Verdict } from './trial.ts';
 
@@ -24,7 +25,7 @@ interface Options {
   readonly report: string;
 }
 
-const TARGETS = { paxos, storage, machine };
+const TARGETS = { paxos, storage, machine, syncs };
 const reportSchema = z.array(z.object({ id: z.string(), status: z.string() }));
 
 function positiveInteger(text: string): number {
@@ -77,7 +78,7 @@ function findFiles({ folder }: Sandbox, patterns: readonly string[]): string[] {
 async function testTarget(name: string, target: Target, sandboxes: readonly [Sandbox, ...Sandbox[]]): Promise<void> {
   const [first] = sandboxes;
   const sources = findFiles(first, target.sources).filter((file) => !/(\.|under-)test\.ts$/.test(file));
-  const all = (await Promise.all(sources.map((file) => listMutants(file, first.read(file))))).flat();
+  const all = (await Promise.all(sources.map((file) => listMutants(file, first.read(file), target.changes)))).flat();
   const mutants = requestedIds
     ? all.filter(({ id }) => requestedIds.includes(id))
     : drawSample(all, options.seed, options.sample);

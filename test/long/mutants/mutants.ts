@@ -12,7 +12,7 @@ export interface Mutant {
   readonly replacement: string;
 }
 
-type Change = Pick<Mutant, 'node' | 'replacement'>;
+export type Change = Pick<Mutant, 'node' | 'replacement'>;
 
 const no = () => false;
 const silentLogger = {
@@ -30,11 +30,16 @@ const silentLogger = {
   fatal: no,
 };
 
-export async function listMutants(file: string, content: string): Promise<Mutant[]> {
+export async function listMutants(
+  file: string,
+  content: string,
+  ownChanges?: (source: ts.SourceFile) => Change[],
+): Promise<Mutant[]> {
   const source = ts.createSourceFile(file, content, ts.ScriptTarget.Latest, true);
   const lines = content.split('\n');
   const occurrences = new Map<string, number>();
-  return [...(await strykerChanges(source)), ...deletedStatements(source)].map(({ node, replacement }) => {
+  const changes = ownChanges?.(source) ?? [...(await strykerChanges(source)), ...deletedStatements(source)];
+  return changes.map(({ node, replacement }) => {
     const { line } = source.getLineAndCharacterOfPosition(node.getStart());
     const key = JSON.stringify([file, lines[line]?.trim(), node.getText().split('\n')[0], replacement]);
     const occurrence = (occurrences.get(key) ?? 0) + 1;

@@ -1,3 +1,6 @@
+import type ts from 'typescript';
+import type { Change } from '../mutants.ts';
+
 /** A folder's source files and the tests that judge its mutants. All lists hold glob patterns. */
 export interface Target {
   readonly sources: readonly string[];
@@ -7,4 +10,6 @@ export interface Target {
   readonly lastTests: readonly string[];
   /** A mutant may write to a wrong path, so its tests must run as a user who owns no other files. */
   readonly writesFiles: boolean;
+  /** Replaces the general mutation operators. */
+  readonly changes?: (source: ts.SourceFile) => Change[];
 }
