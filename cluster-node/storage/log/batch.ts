@@ -1,7 +1,8 @@
 /** The records of one write: a head, then votes, then at most one decided record. Encoded as they come, into its own memory. */
-import type { Slot } from '../../contract/ballot.ts';
+import type { Ballot, Slot } from '../../contract/ballot.ts';
+import { checksum } from './checksum.ts';
 import type { EntryLocation } from './entry-index.ts';
-import type { Vote } from './head.ts';
+import { type Head, headBytes, putHead, type Vote } from './head.ts';
 import { type Frame, frameOf, putHeader, RECORD_HEADER_BYTES, type RecordKind, recordBytes } from './record.ts';
 
 /** Every segment begins with these bytes; they identify the file type, but nothing depends on them. */
@@ -82,6 +83,16 @@ export class Batch {
   /** Where the payload of the next record goes in `frame`. */
   get payloadAt(): number {
     return this.#length + RECORD_HEADER_BYTES;
+  }
+
+  addHead(head: Head, decidedUpTo: Slot, promised: Ballot): void {
+    const start = this.payloadAt;
+    const payloadBytes = headBytes(head.votes.length);
+    putHead(this.frame, start, head);
+    const digest = checksum(this.frame.bytes, { start, end: start + payloadBytes, seed: 0 });
+    this.add('head', { slot: decidedUpTo, ballot: promised, payloadBytes, digest });
+    this.baseSlot = head.baseSlot;
+    this.firstSegment = head.firstSegment;
   }
 
   /** Completes a record whose payload is already at `payloadAt`. */

@@ -14,7 +14,7 @@ import { BatchMemory } from './batch-memory.ts';
 import { checksum } from './checksum.ts';
 import { type DiskCommand, type LogLane, MARK_FILE, segmentFile } from './commands.ts';
 import type { EntryIndex } from './entry-index.ts';
-import { headBytes, putHead, type Vote } from './head.ts';
+import { headBytes, type Vote } from './head.ts';
 import { LogInvariants } from './invariants.ts';
 import { encodeMark, MARK_SLOT_BYTES, MARK_SLOTS, type Mark } from './mark.ts';
 import type { LogPlannerOptions, LogSegment } from './position.ts';
@@ -137,7 +137,7 @@ export class LogPlanner {
   /** A batch waits for its segment's file, which the side lane is to create. */
   get waitsForSegment(): boolean {
     const batch = this.#closed[0] ?? this.#filling;
-    return this.#inFlight === null && batch !== null && batch !== undefined && batch.segment > this.#readySegment;
+    return this.#inFlight === null && batch !== null && batch.segment > this.#readySegment;
   }
 
   /**
@@ -253,8 +253,7 @@ export class LogPlanner {
     this.#invariants.onWrite(batch);
     this.#closed.shift();
     this.#inFlight = batch;
-    const { segment, origin, bytes } = batch;
-    return { kind: 'write', lane: 'log', file: segmentFile(segment), offset: origin, bytes };
+    return { kind: 'write', lane: 'log', file: segmentFile(batch.segment), offset: batch.origin, bytes: batch.bytes };
   }
 
   /** The command has been carried out, durably. */
@@ -332,22 +331,15 @@ export class LogPlanner {
   }
 
   #putHead(batch: Batch): void {
-    const baseSlot = this.#baseSlot;
-    const firstSegment = this.#firstSegment;
-    const at = batch.payloadAt;
-    const payloadBytes = headBytes(this.#votes.length);
-    putHead(batch.frame, at, {
-      baseSlot,
+    const head = {
+      baseSlot: this.#baseSlot,
       keptFrom: this.#keptFrom,
       acceptedUpTo: this.#acceptedUpTo,
       coversFrom: this.#headNumber,
-      firstSegment,
+      firstSegment: this.#firstSegment,
       votes: this.#votes,
-    });
-    const digest = checksum(batch.frame.bytes, { start: at, end: at + payloadBytes, seed: 0 });
-    batch.add('head', { slot: this.#decidedUpTo, ballot: this.#promised, payloadBytes, digest });
-    batch.baseSlot = baseSlot;
-    batch.firstSegment = firstSegment;
+    };
+    batch.addHead(head, this.#decidedUpTo, this.#promised);
     this.#headNumber = batch.firstNumber;
   }
 
@@ -397,13 +389,12 @@ export class LogPlanner {
 
   #prepareSegment(): void {
     if (this.#creating > 0) return;
-    const { segmentBytes } = this.#options;
-    const isUsed = this.#segment > this.#readySegment || this.#offset > segmentBytes * PREPARE_AFTER;
+    const isUsed = this.#segment > this.#readySegment || this.#offset > this.segmentBytes * PREPARE_AFTER;
     const wanted = isUsed ? this.#segment + 1 : this.#segment;
     if (this.#readySegment >= wanted) return;
     this.#creating = this.#readySegment + 1;
     this.#invariants.onCreate(this.#creating);
     const file = segmentFile(this.#creating);
-    this.#side.unshift({ kind: 'create', lane: 'side', file, sizeBytes: segmentBytes });
+    this.#side.unshift({ kind: 'create', lane: 'side', file, sizeBytes: this.segmentBytes });
   }
 }
