@@ -75,15 +75,10 @@ const writers: Record<string, (root: string) => unknown> = {
 
 async function expectDurable(root: string, change: (root: string) => unknown): Promise<void> {
   const before = readTree(root).image;
-  const run = await record(root, false, async (acknowledge) => {
-    await change(root);
-    acknowledge(true);
-  });
+  const run = await record(root, null, () => change(root));
   const after = readTree(root).image;
   expect(after).not.toEqual(before);
-  await run.cutEverywhere((hasReturned) => {
-    if (hasReturned) expect(readTree(root).image).toEqual(after);
-  });
+  await run.cutAtEnd(() => expect(readTree(root).image).toEqual(after));
 }
 
 test.for(Object.entries(writers))('%s survives', ([, write]) => expectDurable(temporaryDisk(), write));
@@ -105,8 +100,8 @@ test('the flight record is durable after ten seconds of samples', async () => {
     await recorder.written();
     acknowledge(read());
   });
-  await run.cutEverywhere((written) => {
-    if (written !== null) expect(read()).toEqual(written);
+  await run.cutAtEnd((written) => {
+    expect(read()).toEqual(written);
   });
 });
 

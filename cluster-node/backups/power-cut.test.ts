@@ -20,7 +20,8 @@ test.for([
     acknowledge(true);
   };
   const check = (isWritten: boolean) => {
-    if (isWritten || existsSync(path)) expect(readFileSync(path, 'utf8')).toBe(PARTS.join(''));
+    if (!isWritten && !existsSync(path)) return;
+    expect(readFileSync(path, 'utf8')).toBe(PARTS.join(''));
   };
   const run = await record(root, false, job);
   await run.cutEverywhere(check);

@@ -1,18 +1,18 @@
-import { constants, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { constants, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { Worker } from 'node:worker_threads';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
 import { DiskThread } from './disk-thread.ts';
 
 let root: string;
 let thread: DiskThread;
 beforeEach(() => {
-  root = mkdtempSync(join(tmpdir(), 'synod-thread-'));
+  root = temporaryDisk();
   thread = new DiskThread({ folder: root, flags: constants.O_RDWR | constants.O_DSYNC });
 });
 afterEach(async () => {
   await thread.close();
-  rmSync(root, { recursive: true, force: true });
 });
 
 function memory(text: string): Uint8Array {
@@ -75,4 +75,21 @@ test('a second write during the first violates an invariant, and does not distur
   });
   await first;
   expect(readFileSync(join(root, 'one'), 'utf8')).toBe('x.');
+});
+
+test('a write is pending until the thread answers, and fails if the thread dies', async () => {
+  const spy = vi.spyOn(Worker.prototype, 'postMessage');
+  onTestFinished(() => spy.mockRestore());
+  writeFileSync(join(root, 'one'), '.');
+  const write = () => thread.write({ file: 'one', offset: 0, bytes: memory('x') });
+  const sinceMs = performance.now();
+  expect(await write()).toBeLessThan(performance.now() - sinceMs);
+  // The thread now exits at its next request, without an answer.
+  (spy.mock.contexts[0] as Worker).postMessage({ kind: 'close' });
+  const askedMs = performance.now();
+  const pending = write();
+  expect(thread.writingForMs(askedMs + 1e6)).toBeGreaterThan(0);
+  expect(thread.writingForMs(askedMs + 1e6)).toBeLessThanOrEqual(1e6);
+  await expect(pending).rejects.toThrow('has ended');
+  await expect(write()).rejects.toThrow('has ended');
 });

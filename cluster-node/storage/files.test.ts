@@ -29,12 +29,15 @@ test('short reads and writes are continued, and a write without progress fails',
   await handle.close();
 });
 
-test.for([replaceFile, replaceFileSync])('%o is private and does not sync by default', async (replace) => {
-  const path = join(temporaryDisk(), 'file');
-  void failOnce('fsync', '', 'EIO');
-  await replace(path, 'text');
-  expect([readFileSync(path, 'utf8'), statSync(path).mode & 0o777]).toEqual(['text', 0o600]);
-});
+test.for<(...args: Parameters<typeof replaceFileSync>) => unknown>([replaceFile, replaceFileSync])(
+  '%o is private and does not sync by default',
+  async (replace) => {
+    const path = join(temporaryDisk(), 'file');
+    void failOnce('fsync', '', 'EIO');
+    await replace(path, 'text');
+    expect([readFileSync(path, 'utf8'), statSync(path).mode & 0o777]).toEqual(['text', 0o600]);
+  },
+);
 
 test('a zeroed file has exactly its size, and removing it twice is no error', async () => {
   const root = temporaryDisk();

@@ -1,6 +1,7 @@
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { failOnce, intercept, temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
 import { checkDataFolder, checkKind, checkKinds } from './folder-check.ts';
 import { segmentFile } from './log/commands.ts';
@@ -59,7 +60,10 @@ test('a small file may have up to 1 MiB', () => {
   expect(check).toThrow('has 1048577 bytes');
 });
 
-test('a device and a dangling link are refused', () => {
+test('a socket, a device and a dangling link are refused', () => {
+  const server = createServer().listen(at('s'));
+  onTestFinished(() => void server.close());
+  expect(() => checkKind(at('s'), 'file')).toThrow('is a socket');
   expect(() => checkKind('/dev/null', 'file')).toThrow('is a device');
   symlinkSync(at('nowhere'), at('synced'));
   expect(check).toThrow(mismatch('ENOENT'));

@@ -11,7 +11,7 @@ import { segmentFile } from './log/commands.ts';
 import { encodeKnownDisks, encodeQuarantine, parseKnownDisks, parseQuarantine } from './notes.ts';
 import { segmentsIn } from './open-log.ts';
 import { accepted, open, openSmall, segmentPaths } from './storage-under-test.ts';
-import { decodeSuperblock, readSuperblock, type Superblock, superblockCopies, writeSuperblock } from './superblock.ts';
+import { readSuperblock, type Superblock, superblockCopies, writeSuperblock } from './superblock.ts';
 import { checkSupersededNote, refuseSuperseded } from './superseded.ts';
 
 let root: string;
@@ -36,8 +36,9 @@ test('a superblock needs any two intact copies that agree', async () => {
     const damaged = Buffer.from(file);
     const copies = [0, 1, 2, 3].filter((copy) => mask & (1 << copy));
     for (const copy of copies) damaged.fill(0, copy * 4096 + (mask % 2) * 20, copy * 4096 + 21);
-    if (copies.length <= 2) expect(decodeSuperblock('', damaged)).toEqual(superblock);
-    else expect(() => decodeSuperblock('', damaged)).toThrow(DataDamagedError);
+    writeFileSync(at('superblock'), damaged);
+    const found = await readSuperblock(at('superblock')).catch((error: unknown) => error);
+    expect(found).toEqual(copies.length <= 2 ? superblock : expect.any(DataDamagedError));
   }
   expect(superblockCopies(file.subarray(0, 8192)).map(Boolean)).toEqual([true, true, false, false]);
 });

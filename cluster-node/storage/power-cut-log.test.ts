@@ -29,7 +29,7 @@ const start = () => open(dataDir, 0, { birthPath, sizes: smallSizes });
 const textOf = (slot: number) => `value ${slot} `.padEnd(1400, '.');
 const vote = (slot: number) => accepted(slot, 1024 + slot, textOf(slot));
 
-/** What a start reads, without the cost of a thread. null: it would be a first start. */
+/** What a start reads, without the cost of a thread. null: it would be a first start. Throws if it would be refused. */
 async function recover() {
   const superblock = await readSuperblock(join(dataDir, 'superblock'));
   const birth = await readBirth(birthPath);
@@ -47,7 +47,7 @@ interface Acknowledged {
 /** A power cut loses no vote, and is never mistaken for a damaged disk. */
 async function expectVotes({ upTo, baseSlot = 0, mark = 0 }: Acknowledged): Promise<void> {
   const log = await recover();
-  if (log === null) return expect(upTo).toBe(0);
+  if (log === null) throw new Error('the data directory is empty');
   expect([...damageAlarms(log.damages), ...log.faulty]).toEqual([]);
   expect(log.promised).toBeGreaterThanOrEqual(upTo && 1024 + upTo);
   expect(log.baseSlot).toBeGreaterThanOrEqual(baseSlot);
@@ -73,27 +73,21 @@ async function writeSlots(upTo: number, acknowledge?: (state: Acknowledged) => v
   acknowledge?.({ upTo, mark: storage.syncedUpTo });
 }
 
-const recordFirstStart = () => record(root, false, firstStart);
-
-async function firstStart(acknowledge: (hasStarted: boolean) => void): Promise<void> {
-  const { storage } = await start();
-  acknowledge(true);
-  await storage.close();
-}
+const firstStart = async () => (await start()).storage.close();
 
 test('a first start either leaves a complete identity, or counts as not having happened', async () => {
-  await (await recordFirstStart()).cutEverywhere(async (hasStarted) => {
-    await expectVotes({ upTo: 0 });
-    if (hasStarted) expect(await readBirth(birthPath)).not.toBeNull();
-  });
+  const run = await record(root, { upTo: 0 }, firstStart);
+  await run.cutEverywhere(recover);
+  await run.cutAtEnd(expectVotes);
+  await run.cutAtEnd(async () => expect(await readBirth(birthPath)).not.toBeNull());
 });
 
 test('a first start that was killed can be repeated, and then survives a power cut', async () => {
-  for await (const restart of (await recordFirstStart()).restarts(firstStart))
-    await restart.cutEverywhere(async (hasStarted) => {
-      const log = await recover();
-      if (hasStarted) expect(log).not.toBeNull();
-    });
+  const run = await record(root, { upTo: 0 }, firstStart);
+  for await (const restart of run.restarts(firstStart)) {
+    await restart.cutEverywhere(recover);
+    await restart.cutAtEnd(expectVotes);
+  }
 });
 
 test('acknowledged votes and the mark survive, across new segments', async () => {
@@ -120,8 +114,7 @@ test('deleting segments leaves no gap, even if the next start has to finish it',
   });
   expect([3, 4].map((segment) => existsSync(join(dataDir, segmentFile(segment))))).toEqual([false, true]);
   await run.cutEverywhere(expectVotes);
-  for await (const restart of run.restarts(async () => void (await recover())))
-    await restart.cutEverywhere(expectVotes);
+  for await (const restart of run.restarts(recover)) await restart.cutEverywhere(expectVotes);
 });
 
 test('a data directory that was deleted under a running node is durable once it is written again', async () => {

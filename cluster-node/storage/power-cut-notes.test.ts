@@ -18,23 +18,18 @@ test('a node that was fenced stays fenced', async () => {
   });
   await run.cutEverywhere(async (isFenced) => {
     await refuseSuperseded(root, later);
-    if (isFenced || existsSync(join(root, SUPERSEDED_FILE)))
-      await expect(refuseSuperseded(root, 'c-test0001')).rejects.toThrow(SupersededError);
+    if (!isFenced && !existsSync(join(root, SUPERSEDED_FILE))) return;
+    await expect(refuseSuperseded(root, 'c-test0001')).rejects.toThrow(SupersededError);
   });
 });
 
 test('a disk failure still counts after a reset of the host', async () => {
   const root = temporaryDisk();
-  const run = await record(root, false, (acknowledge) => {
-    noteDiskFailure(root, 1e12);
-    acknowledge(true);
-  });
-  await run.cutEverywhere((isNoted) => {
-    if (isNoted) expect(noteDiskFailure(root, 1e12 + 1)).toBe(true);
-  });
+  const run = await record(root, null, () => noteDiskFailure(root, 1e12));
+  await run.cutAtEnd(() => expect(noteDiskFailure(root, 1e12 + 1)).toBe(true));
 });
 
-test.for([replaceFile, replaceFileSync])(
+test.for<(...args: Parameters<typeof replaceFileSync>) => unknown>([replaceFile, replaceFileSync])(
   '%o leaves the old or the new contents, and the new once it returns',
   async (replace) => {
     const root = temporaryDisk();

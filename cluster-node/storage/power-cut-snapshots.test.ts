@@ -68,7 +68,7 @@ test('a fetched snapshot survives once it is accepted, and an interrupted fetch 
     const store = await open();
     await fetch(store).catch((error: unknown) => {
       // The partial file had holes, and was discarded.
-      expect(error).toBeInstanceOf(DataDamagedError);
+      if (!(error instanceof DataDamagedError)) throw error;
       return fetch(store);
     });
     await expectSnapshot(50);
@@ -77,14 +77,9 @@ test('a fetched snapshot survives once it is accepted, and an interrupted fetch 
 
 test('snapshots that were dropped as untrustworthy do not come back', async () => {
   await takeThree(() => undefined);
-  const run = await record(root, false, async (acknowledge) => {
-    await (await open()).dropAbove(20);
-    acknowledge(true);
-  });
-  await run.cutEverywhere(async (isDropped) => {
-    await expectSnapshot(20);
-    if (isDropped) expect(await (await open()).slots()).toEqual([20]);
-  });
+  const run = await record(root, 20, async () => (await open()).dropAbove(20));
+  await run.cutEverywhere(expectSnapshot);
+  await run.cutAtEnd(async () => expect(await (await open()).slots()).toEqual([20]));
 });
 
 test('a large snapshot is synced in steps, so that it does not delay the log', async () => {

@@ -172,3 +172,11 @@ test('a start restores the size of a short segment, and a refusal names up to th
   for (const segment of [1, 2, 3, 4]) writeFileSync(pathOf(segment), Buffer.alloc(4096, 1));
   await expect(start()).rejects.toThrow(/\((log\/\d+\.log, offset 8: bitRot(; )?){3}\)/);
 });
+
+test('a snapshot counts only once the log on disk says so, and an older one changes nothing', async () => {
+  const { storage } = await start();
+  await storage.installSnapshot(20);
+  expect([storage.baseSlot, storage.firstSlot, storage.syncedUpTo]).toEqual([20, 21, storage.foundUpTo + 1]);
+  await storage.trimBelow(10, 0);
+  expect([storage.baseSlot, storage.firstSlot]).toEqual([20, 21]);
+});

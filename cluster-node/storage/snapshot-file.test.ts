@@ -19,7 +19,7 @@ beforeEach(() => {
 
 function encode(state: Buffer, own = header) {
   const encoder = new SnapshotEncoder(own);
-  const blocks = [encoder.start(), ...encoder.add(state).map((block) => Buffer.from(block))];
+  const blocks = [encoder.start(), ...Array.from(encoder.add(state), (block) => Buffer.from(block))];
   const { bytes, info } = encoder.finish();
   const file = Buffer.concat([...blocks, bytes]);
   writeFileSync(path, file);
@@ -54,7 +54,7 @@ test('every changed, missing or extra byte is found', async () => {
     [file.with(8, 9), 'has format 9'],
     [file.with(HEADER_BYTES + 8, 0), 'chunk 0 at byte 39'],
     [file.subarray(0, HEADER_BYTES + 2), 'ends at byte 41'],
-    [file.with(-1, 0), 'trailer does not check'],
+    [file.with(file.length - 2, 0), 'trailer does not check'],
     [Buffer.concat([file, Buffer.of(0)]), 'does not end where'],
   ] as const)
     await expect(verify(damaged)).rejects.toThrow(text);

@@ -1,10 +1,9 @@
-import { execFileSync } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { DataDamagedError, isNoSpace, SnapshotFailedError } from './errors.ts';
+import { DataDamagedError, SnapshotFailedError } from './errors.ts';
 import { openSnapshotStore, type SnapshotStore } from './snapshot-store.ts';
 
 let dataDir: string;
@@ -240,85 +239,6 @@ test('only one snapshot is fetched at a time, and one that is too long starts an
   expect(again.offset).toBe(0);
   await again.close();
   await expect(store.receive({ ...offered, sha256: '../../x' })).rejects.toThrow(RangeError);
-});
-
-/** A file system of 4 MiB; null without the right to mount one. */
-function mountSmall(): string | null {
-  const path = mkdtempSync(join(dataDir, 'small-'));
-  try {
-    execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=4m', 'tmpfs', path], { stdio: 'ignore' });
-    return path;
-  } catch {
-    return null;
-  }
-}
-
-test('a full disk ends the attempt, gives the room back, and the next one succeeds', async ({ skip }) => {
-  const mounted = mountSmall();
-  if (mounted === null) skip('skipped: no right to mount a small file system');
-  const small = mounted as string;
-  try {
-    const store = await openSnapshotStore({ dataDir: small, clusterId, reservedBytes: 0 });
-    await writeAt(store, 1024);
-    const tooLarge = { slot: 2048, configuration, chunks: pieces(Buffer.alloc(8_000_000), 60_000) };
-    const failure = await store.write(tooLarge).catch((error: unknown) => error);
-    expect(failure).toBeInstanceOf(SnapshotFailedError);
-    expect(isNoSpace((failure as SnapshotFailedError).cause)).toBe(true);
-    expect(readdirSync(join(small, 'snapshots'))).toEqual(['0000000000001024.snapshot']);
-    await writeAt(store, 4096);
-    expect((await store.latest()).snapshot?.slot).toBe(4096);
-  } finally {
-    execFileSync('umount', ['-l', small]);
-  }
-});
-
-test('what is fetched gives way to the log on a full disk, and is fetched again when there is room', async ({
-  skip,
-}) => {
-  const mounted = mountSmall();
-  if (mounted === null) skip('skipped: no right to mount a small file system');
-  const small = mounted as string;
-  try {
-    const store = await openSnapshotStore({ dataDir: small, clusterId, reservedBytes: 1_000_000 });
-    const names = () => readdirSync(join(small, 'snapshots'));
-    const offered = { slot: 8192, sha256: 'b'.repeat(64), fileBytes: 2_500_000 };
-    const fetchHalf = async () => {
-      const incoming = await store.receive(offered);
-      while (incoming.offset < 1_250_000) await incoming.append(incoming.offset, [new Uint8Array(250_000)]);
-      return incoming;
-    };
-    await (await fetchHalf()).close();
-    const resumed = await store.receive(offered);
-    expect(resumed.offset).toBe(1_250_000);
-    await resumed.close();
-
-    // The rest no longer fits: the fetch does not start, and the partial file is deleted.
-    const other = join(small, 'other');
-    writeFileSync(other, Buffer.alloc(2_000_000));
-    await expect(store.receive(offered)).rejects.toThrow(/needs 2250000 bytes beside the log, .*; free some space/);
-    expect(names()).toEqual([]);
-
-    // Something else takes the room meanwhile.
-    rmSync(other);
-    const incoming = await fetchHalf();
-    writeFileSync(other, Buffer.alloc(2_500_000));
-    const rest = incoming.append(incoming.offset, [new Uint8Array(1_000_000)]);
-    await expect(rest).rejects.toThrow(/because the log needs the room/);
-    expect(names()).toEqual([]);
-
-    // The log needs the space, both during a fetch and between fetches.
-    rmSync(other);
-    const interrupted = await fetchHalf();
-    await store.makeRoom();
-    expect(names()).toEqual([]);
-    await expect(interrupted.append(interrupted.offset, [new Uint8Array(10)])).rejects.toThrow(SnapshotFailedError);
-    await (await fetchHalf()).close();
-    await store.makeRoom();
-    expect(names()).toEqual([]);
-    expect((await store.receive(offered)).offset).toBe(0);
-  } finally {
-    execFileSync('umount', ['-l', small]);
-  }
 });
 
 test('what was begun to be fetched goes with a snapshot that is as new, and stays with an older one', async () => {

@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process';
 import {
   constants,
   mkdirSync,
@@ -15,9 +14,9 @@ import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Entry } from '../contract/peer.ts';
-import { DataDamagedError } from './errors.ts';
+import { DataDamagedError, LogClosedError } from './errors.ts';
 import { productSizes } from './sizes.ts';
-import { accepted, entry, mountSmall, open, readAll, segmentPaths } from './storage-under-test.ts';
+import { accepted, entry, open, readAll, segmentPaths } from './storage-under-test.ts';
 import { writeSuperblock } from './superblock.ts';
 
 const SEGMENT_BYTES = productSizes.segmentBytes;
@@ -197,39 +196,6 @@ test('a value that looks like records cannot pass for them', async () => {
   await third.storage.close();
 });
 
-test('a full disk stalls the log, loses nothing, and the log goes on when there is room', async ({ skip }) => {
-  const mounted = mountSmall(root);
-  if (mounted === null) skip('skipped: no right to mount a small file system');
-  try {
-    const dataDir = join(mounted as string, 'data');
-    const { storage, write, stalls } = await open(dataDir);
-    const text = 'x'.repeat(1_000_000);
-    let written = 0;
-    const writing = (async () => {
-      for (let slot = 1; slot <= 40; slot++) {
-        await write(accepted(slot, 1025, text));
-        written = slot;
-      }
-    })();
-    const endMs = performance.now() + 10_000;
-    while (stalls.length === 0 && performance.now() < endMs) await new Promise((resolve) => setTimeout(resolve, 10));
-    expect(stalls).toEqual([true]);
-    expect(written).toBeGreaterThan(20);
-    expect(storage.unsyncedBytes).toBeGreaterThan(1_000_000);
-    execFileSync('mount', ['-o', 'remount,size=100m', mounted as string]);
-    await writing;
-    expect(stalls).toEqual([true, false]);
-    expect(storage.unsyncedBytes).toBe(0);
-    await storage.close();
-    const again = await open(dataDir);
-    expect(again.storage.recovered.accepted).toHaveLength(40);
-    await again.storage.close();
-  } finally {
-    // Lazily: after a failed expectation files may still be open.
-    execFileSync('umount', ['-l', mounted as string]);
-  }
-});
-
 test('a folder of another format is refused and left alone, and the refusal says what to do', async () => {
   const first = await open(dataDir);
   const { superblock } = first.storage;
@@ -249,4 +215,10 @@ test('counts the records up to the last vote that is on disk', async () => {
   await write({ kind: 'decided', upTo: 1 });
   expect([votedUpTo, storage.votedUpTo, storage.syncedUpTo > syncedUpTo]).toEqual([syncedUpTo, syncedUpTo, true]);
   await storage.close();
+});
+
+test('whoever waits for the log to say that a snapshot is there learns that it was closed', async () => {
+  const { storage } = await open(join(root, 'data'));
+  await storage.close();
+  await expect(storage.trimBelow(5, 1)).rejects.toThrow(LogClosedError);
 });

@@ -1,6 +1,8 @@
 import { hash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { readSafeInteger, writeSafeInteger } from '../safe-integer.ts';
+import { acceptedAt } from '../segment-reader.ts';
+import { Batch } from './batch.ts';
 import { BatchMemory } from './batch-memory.ts';
 import { segmentOf } from './commands.ts';
 import { headAt, headBytes, putHead } from './head.ts';
@@ -31,6 +33,10 @@ test('a header reads back, but not with a changed byte, a missing byte or anothe
   const frame = frameOf(new Uint8Array(72));
   putHeader(frame, 8, { header, salt: 7 });
   expect(headerAt(frame, 8, 7)).toEqual(header);
+  const wanted = { slot: header.slot, place: header, salt: 7 };
+  expect(acceptedAt(frame, 8, wanted)).toEqual(header);
+  for (const other of [{ slot: 1 }, { place: { segment: 3, offset: 8 } }, { place: { segment: 2, offset: 16 } }])
+    expect(acceptedAt(frame, 8, { ...wanted, ...other })).toBeNull();
   expect([headerAt(frame, 8, 6), headerAt(frameOf(frame.bytes.subarray(0, 71)), 8, 7)]).toEqual([null, null]);
   for (let at = 8; at < 72; at++)
     expect(headerAt(frameOf(frame.bytes.with(at, ~(frame.bytes[at] as number))), 8, 7)).toBeNull();
@@ -93,4 +99,9 @@ test.for([
   const first = takeTen();
   for (const one of first) memory.giveBack(one);
   expect(new Set([...first, ...takeTen()].map(({ buffer }) => buffer)).size).toBe(20 - reused);
+});
+
+test('a record fits a batch if a decided record still has room in both the buffer and the segment', () => {
+  const batch = new Batch({ memory: new Uint8Array(200), segment: 1, offset: 800, firstNumber: 1, life: 1, salt: 0 });
+  expect([batch.fits(136, 1000), batch.fits(137, 2000), batch.fits(136, 999)]).toEqual([true, false, false]);
 });

@@ -1,12 +1,13 @@
 import { expect, test } from 'vitest';
 import type { DurableRecord } from '../../paxos/interface.ts';
 import { accepted, entry } from '../storage-under-test.ts';
+import { Batch } from './batch.ts';
 import { segmentFile } from './commands.ts';
 import { damageAlarms } from './damage.ts';
 import { LogUnderTest, SEGMENT_BYTES } from './log-under-test.ts';
 import { RECORD_HEADER_BYTES, type RecordHeader, recordBytes } from './record.ts';
 import { entryAt, recoverLog } from './scan.ts';
-import { lastHead, scanSegment } from './segment-scan.ts';
+import { lastHead, scanInSteps, scanSegment } from './segment-scan.ts';
 
 const promised = (ballot: number): DurableRecord => ({ kind: 'promised', ballot });
 const decided = (upTo: number): DurableRecord => ({ kind: 'decided', upTo });
@@ -287,4 +288,54 @@ test('a value that changes while the log is being read stops the start', () => {
   expect(() => recoverLog({ segments: [1], read: () => reads.shift() as Uint8Array }, log.onDisk()[1])).toThrow(
     'slot 6 changed',
   );
+});
+
+test('undecided entries are in slot order, whichever segments hold them', () => {
+  const text = 'x'.repeat(5000);
+  const { log } = written([[accepted(1, 10, text), accepted(3, 10, 'c'), accepted(2, 10, text)]]);
+  expect(log.recover().accepted.map(({ slot }) => slot)).toEqual([1, 2, 3]);
+});
+
+test('a record whose number was already used is a leftover', () => {
+  const { log, file } = written([[promised(10), promised(20)]], { isStopped: false });
+  const other = written([[accepted(1, 5, 'x'.repeat(64)), accepted(2, 5, 'b')]]);
+  file(1).set(other.bytesOf(3), other.at(3).offset);
+  expect(log.recover()).toMatchObject({ promised: 20, accepted: [], damages: [{ kind: 'tornTail' }] });
+});
+
+test('a scan pauses once per 128 KiB', () => {
+  const memory = new Uint8Array(300_000);
+  const batch = new Batch({ memory, segment: 1, offset: 8, firstNumber: 1, life: 1, salt: 0 });
+  while (batch.fits(64, Infinity)) batch.add('promised', { slot: 0, ballot: 1, payloadBytes: 0, digest: 0 });
+  expect([
+    ...scanInSteps(memory, { segment: 1, salt: 0, minNumber: 1, minLife: 1, onFound: () => undefined }),
+  ]).toHaveLength(2);
+});
+
+test('a trimmed log does not miss its removed segments, but does miss its oldest remaining one', () => {
+  const { log } = written([1, 2, 3, 4].map(large));
+  for (const snapshotSlot of [1, 2]) {
+    log.planner.trim({ snapshotSlot, keepFrom: snapshotSlot + 1 });
+    log.append(accepted(4 + snapshotSlot, 10, 'x'.repeat(5000)));
+    log.stop();
+  }
+  log.files = new Map([...log.files].reverse());
+  expect(log.recover()).toMatchObject({ damages: [], decidedUpTo: 4 });
+  log.files.delete(segmentFile(3));
+  expect(log.recover()).toMatchObject({ damages: [{ file: segmentFile(3) }], faulty: [{ slot: 3 }] });
+});
+
+test('the last record that the mark covers is damaged, not torn', () => {
+  const { log, flip } = written(STORY);
+  flip(-18);
+  expect(log.recover()).toMatchObject({ amnesia: null, damages: [{ kind: 'bitRot' }], droppedBytes: 0 });
+  flip(18);
+  expect(log.recover().amnesia).toContain('record 18 was on disk once');
+});
+
+test('garbage after the last record is zeroed up to its last byte', () => {
+  const { log, file } = written(STORY);
+  file(1).fill(1, 8000, 8001);
+  const { offset, zeroBytes } = log.recover().settle;
+  expect(offset + zeroBytes).toBe(8001);
 });
