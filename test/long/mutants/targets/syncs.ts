@@ -25,7 +25,7 @@ function withoutSync(node: ts.Node): string | null {
   if (ts.isCallExpression(node)) return ONLY_SYNCS.test(node.expression.getText()) ? 'Promise.resolve()' : null;
   if (ts.isPropertyAccessExpression(node)) return /^O_D?SYNC$/.test(node.name.text) ? '0' : null;
   if (ts.isObjectLiteralExpression(node)) {
-    const flag = node.properties.find((one) => /^(sync|(flush|isDurable|sync): (?!false)\w+)$/.test(one.getText()));
+    const flag = node.properties.find((one) => /^(sync|(flush|isDurable): (?!false)\w+)$/.test(one.getText()));
     return flag ? `{ ...${node.getText()}, ${flag.name?.getText()}: false }` : null;
   }
   if (!ts.isIdentifier(node) || ts.isImportSpecifier(parent) || ts.isFunctionDeclaration(parent)) return null;
