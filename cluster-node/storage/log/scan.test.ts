@@ -339,3 +339,17 @@ test('garbage after the last record is zeroed up to its last byte', () => {
   const { offset, zeroBytes } = log.recover().settle;
   expect(offset + zeroBytes).toBe(8001);
 });
+
+test.for([[1], [2], [1, 2], [1, 3], [2, 3]])(
+  'undecided slots are faulty if their segments are missing or empty (%#)',
+  (segments) => {
+    for (const isDeleted of [true, false]) {
+      const { log, file } = written([1, 2, 3, 4].map((slot) => large(slot).slice(0, 1)));
+      for (const segment of segments)
+        if (isDeleted) log.files.delete(segmentFile(segment));
+        else file(segment).fill(0);
+      const found = log.recover();
+      expect([found.amnesia, log.forgottenIn(found)]).toEqual([null, []]);
+    }
+  },
+);
