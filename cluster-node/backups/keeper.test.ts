@@ -125,7 +125,7 @@ it('does nothing in the first quarter of an hour, and then backs up once on two 
 });
 
 it('keeps the newest three, and the first of each hour, day and week', async () => {
-  const site = await new Site(30 * MINUTE, { hours: 4, days: 3, weeks: 2 }).start(1, 2, 3);
+  const site = await new Site(30 * MINUTE, { hours: 3, days: 2, weeks: 1 }).start(1, 2, 3);
   await site.pass(16 * DAY, 2 * HOUR);
   await site.pass(5 * HOUR + 45 * MINUTE, 5 * MINUTE);
   const [weeks, days] = [
@@ -135,6 +135,20 @@ it('keeps the newest three, and the first of each hour, day and week', async () 
   const kept = [...weeks, ...days, '18 02:00', '18 03:00', '18 04:00', '18 04:30', '18 05:00', '18 05:30'];
   expect(timesOf(site.hosts.flatMap(({ files }) => files))).toEqual(kept);
   expect(timesOf(site.store)).toEqual(kept);
+});
+
+it.for([
+  [{ hours: 24, days: 0, weeks: 0 }, DAY],
+  [{ hours: 0, days: 7, weeks: 0 }, 7 * DAY],
+  [{ hours: 0, days: 0, weeks: 4 }, 28 * DAY],
+] as const)('reaches back as far as %j says, at every hour of the week', ([keep, spanMs]) => {
+  let kept: { name: string; createdAtUnixMs: number }[] = [];
+  for (let now = START; now < START + 50 * DAY; now += HOUR) {
+    kept.push({ name: String(now), createdAtUnixMs: now });
+    const expired = expiredOf(kept, keep, now);
+    kept = kept.filter(({ name }) => !expired.has(name));
+    expect(kept[0]?.createdAtUnixMs).toBeLessThanOrEqual(Math.max(START, now - spanMs));
+  }
 });
 
 it('is not misled by a long pause or a backup from the future', () => {
@@ -244,7 +258,7 @@ it.each([1, 2, 3])('a day with flapping links, restarts and a failing store, see
   expect(firstOfEach(30 * MINUTE)).toHaveLength(49);
   // A second one needs both of its hosts to be cut off in turn, before it was copied.
   expect(site.taken.length).toBeLessThanOrEqual(49 + 12);
-  const kept = [...firstOfEach(DAY), ...firstOfEach(HOUR).slice(-6), ...site.taken.slice(-3)];
+  const kept = [...firstOfEach(DAY), ...firstOfEach(HOUR).slice(-7), ...site.taken.slice(-3)];
   expect(timesOf(site.hosts.flatMap(({ files }) => files))).toEqual(timesOf(kept));
   expect(timesOf(site.store)).toEqual(timesOf(kept));
   expect(kept.filter((note) => site.holders(note).length < 2)).toEqual([]);

@@ -24,6 +24,7 @@ export function newestFirst<T extends Dated>(backups: readonly T[], nowUnixMs: n
 /**
  * Names of the backups to delete. Kept are the newest three and the first of each hour, day and week (UTC). Hours count
  * back from the newest backup; days and weeks count only if they have one. So a time without backups deletes nothing.
+ * The current hour, day and week do not count, so four weeks reach back at least 28 days.
  * Leaving some backups out of the list never makes another one expire.
  */
 export function expiredOf(backups: readonly Dated[], keep: Keep, nowUnixMs: number): Set<string> {
@@ -31,12 +32,13 @@ export function expiredOf(backups: readonly Dated[], keep: Keep, nowUnixMs: numb
   const firstOfEach = (durationMs: number, shiftMs = 0) => [
     ...new Map(sorted.map((one) => [Math.floor((one.createdAtUnixMs + shiftMs) / durationMs), one])),
   ];
+  const withCurrent = (count: number) => (count === 0 ? 0 : count + 1);
   const hours = firstOfEach(HOUR_MS);
   const lastHour = hours[0]?.[0] ?? 0;
   const firsts = [
-    ...hours.filter(([hour]) => hour > lastHour - keep.hours),
-    ...firstOfEach(DAY_MS).slice(0, keep.days),
-    ...firstOfEach(7 * DAY_MS, WEEK_SHIFT_MS).slice(0, keep.weeks),
+    ...hours.filter(([hour]) => hour > lastHour - withCurrent(keep.hours)),
+    ...firstOfEach(DAY_MS).slice(0, withCurrent(keep.days)),
+    ...firstOfEach(7 * DAY_MS, WEEK_SHIFT_MS).slice(0, withCurrent(keep.weeks)),
   ];
   const kept = new Set([...sorted.slice(0, NEWEST_KEPT), ...firsts.map(([, one]) => one)]);
   return new Set(sorted.filter((one) => !kept.has(one)).map(({ name }) => name));
