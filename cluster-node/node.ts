@@ -137,7 +137,7 @@ export class SynodNode {
         else if ('maintenance' in call) this.#turns.hear(from, call.maintenance);
         else if ('leaseAges' in call) this.#port.leases.clock.hear(call.leaseAges);
         else if ('unixMs' in call) this.#port.stamper.hear(from, call.unixMs);
-        else if ('shipping' in call) this.#backups?.hear(from, call.shipping);
+        else if ('shipping' in call || 'verification' in call) this.#backups?.hear(from, call);
         else this.#placement.onCall(from, call);
       },
       onGossip: (from, gossip) => this.#alerts.hear(from, gossip),
@@ -278,16 +278,20 @@ export class SynodNode {
     );
   }
 
-  /** Hands over leadership if this node leads, finishes the clients' calls, and closes everything. */
+  /** Hands over leadership if this node leads, finishes the clients' calls, archives the end of the log, and closes everything. */
   async stop(): Promise<void> {
     if (this.#isStopping) return;
     this.#isStopping = true;
+    await (this.#backups?.archiveTailAfter(() => this.#stopServing()) ?? this.#stopServing());
+    await this.close();
+  }
+
+  async #stopServing(): Promise<void> {
     await this.#handOverToBest(HANDOVER_ON_STOP_MS);
     this.#port.isStopping = true;
     const lastWord = setTimeout(() => this.#pending.stop(), CLIENT_GRACE_MS);
     await this.#clients.close(CLIENT_GRACE_MS + LAST_WORD_MS);
     clearTimeout(lastWord);
-    await this.close();
   }
 
   /** Closes everything at once. */

@@ -24,7 +24,7 @@ interface Running {
 
 /** null: the cluster takes none. */
 export function startBackups(parts: NodeParts, running: Running): NodeBackups | null {
-  const { port, loop, filter } = running;
+  const { port, loop, filter, links } = running;
   const { membership, loaded } = parts;
   const everyMs = loaded.config.backupEveryMs;
   if (everyMs === undefined) return null;
@@ -43,6 +43,7 @@ export function startBackups(parts: NodeParts, running: Running): NodeBackups | 
       return { leads: role === 'leader', hasQuorum: believedLeader !== 0 && quorumConnected, voters };
     },
     peers: () => membership.reachable(performance.now()).filter(({ memberSlot }) => isReached(memberSlot)),
+    tell: (to, verification) => links.sendCall(to, { verification }),
     stateBytes: () => port.machine.held.totalBytes,
     snapshot: async () => {
       await port.readBarrier(READ_BARRIER_MS);
@@ -62,6 +63,11 @@ function logSourceOf(
   { port, loop, gate, links }: Running,
 ): LogSource {
   const nowUnixMs = () => port.stamper.unixMs();
+  const applied = async () => {
+    await settled(port, READ_BARRIER_MS);
+    const { appliedUpTo: slot, revision, checksum } = port.machine;
+    return { slot, revision, checksum };
+  };
   return {
     generationId: generationIdOf(loaded.config),
     log: storage,
@@ -77,12 +83,12 @@ function logSourceOf(
       const isAble = isVoter && believedLeader !== 0 && quorumConnected && gate.mayAnswer() && !port.isStopping;
       return { leads: role === 'leader', isAble, appliedUpTo: port.machine.appliedUpTo };
     },
+    isAgreed: () => gate.mayAnswer(),
+    applied,
     cut: async () => {
       const untilUnixMs = nowUnixMs();
       await port.readBarrier(READ_BARRIER_MS);
-      await settled(port, READ_BARRIER_MS);
-      const { appliedUpTo: slot, revision, checksum } = port.machine;
-      return { slot, revision, checksum, untilUnixMs };
+      return { ...(await applied()), untilUnixMs };
     },
   };
 }

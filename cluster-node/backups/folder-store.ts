@@ -1,14 +1,17 @@
 /** A folder of backups. Writing is slow on purpose and synced as it goes, so that the log's syncs never queue behind it. */
 import { randomBytes } from 'node:crypto';
-import { access, chmod, constants, lstat, mkdir, open, readdir, rm, stat, statfs } from 'node:fs/promises';
+import { access, constants, lstat, mkdir, open, readdir, rm, stat, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type NamedBackup, NOTE_ENDING, readBackupName } from '../contract/backups.ts';
 import { makeFolder, renameDurably, syncFolder } from '../storage/files.ts';
+import { sharedGroupOf, shareWithGroup } from './group-access.ts';
 import { type Bytes, isInRange, type NameRange, type Store } from './store.ts';
 
 const BYTES_PER_MS = 32 * 1024;
 const SYNC_EVERY_BYTES = 2 ** 20;
+/** Others may write to the folder, and root may be the reader: no link is followed, and no pipe is waited for. */
+const READ_ONLY = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 const UNFINISHED = /(\.json)?\.[0-9a-f]{8}\.part$/;
 
 /** The name that an unfinished file would have got, without the ending of a note. */
@@ -63,12 +66,14 @@ export class FolderStore implements Store {
     return names.map((name) => `${folder}/${name}`).filter((name) => isInRange(name, range));
   }
 
+  /** Opens the file, so it also rejects if that is not permitted. */
+  async bytesOf(name: string): Promise<number> {
+    await using file = await open(join(this.location, name), READ_ONLY);
+    return (await file.stat()).size;
+  }
+
   async *read(name: string): AsyncIterable<Uint8Array> {
-    // Others may write to the folder, and root may be the reader: no link is followed, and no pipe is waited for.
-    const file = await open(
-      join(this.location, name),
-      constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK,
-    );
+    const file = await open(join(this.location, name), READ_ONLY);
     yield* file.createReadStream({ highWaterMark: 2 ** 18 });
   }
 
@@ -76,8 +81,9 @@ export class FolderStore implements Store {
     const path = join(this.location, name);
     const aside = `${path}.${randomBytes(4).toString('hex')}.part`;
     try {
-      if (name.includes('/')) await this.#prepare(dirname(path));
-      await this.#fill(aside, bytes);
+      const gid = await sharedGroupOf(this.location);
+      if (name.includes('/')) await this.#prepare(dirname(path), gid);
+      await this.#fill(aside, bytes, gid);
       await renameDurably(aside, path);
     } catch (error) {
       await rm(aside, { force: true }).catch(() => undefined);
@@ -91,16 +97,19 @@ export class FolderStore implements Store {
   }
 
   /** For a piece. Many small ones would fill the disk unchecked. */
-  async #prepare(folder: string): Promise<void> {
+  async #prepare(folder: string, gid: number | null): Promise<void> {
     await this.#checkRoom();
     try {
-      await mkdir(folder);
-      // Like the store, because the nodes' users may have different ids on their hosts.
-      await chmod(folder, (await stat(this.location)).mode);
+      await mkdir(folder, (await stat(this.location)).mode & 0o1777);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
     }
     if (!(await lstat(folder)).isDirectory()) throw new Error(`${folder} is not a folder; move it away`);
+    if (gid !== null) {
+      // Each time, because 0.4.0 may have left the directory to its owner alone.
+      await using directory = await open(folder, READ_ONLY);
+      await shareWithGroup(directory, gid, 0o770);
+    }
     // Also if the folder exists: the job that created it may have been killed before this sync.
     await syncFolder(this.location);
   }
@@ -111,9 +120,10 @@ export class FolderStore implements Store {
       throw new Error(`${this.location} has reached the space that is kept free for the log`);
   }
 
-  async #fill(path: string, bytes: Bytes): Promise<void> {
+  async #fill(path: string, bytes: Bytes, gid: number | null): Promise<void> {
     const file = await open(path, 'wx', 0o600);
     try {
+      if (gid !== null) await shareWithGroup(file, gid, 0o640);
       let unsynced = 0;
       let sinceMs = performance.now();
       for await (const piece of bytes) {

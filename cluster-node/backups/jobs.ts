@@ -19,13 +19,16 @@ import type { BackupNote } from '../contract/backups.ts';
 import { parseGenerationId } from '../contract/generation.ts';
 import { type Piece, pieceFolderOf, pieceName, readPieceName } from '../contract/pieces.ts';
 import type { StoreEnds } from '../contract/shipping.ts';
+import type { ChainCheck } from '../contract/verification.ts';
 import { formatDuration } from '../contract/wording.ts';
 import { BACKUP_END, BACKUP_MAGIC, manifestBytes } from '../formats/backup-format.ts';
+import { checkChain } from './check-chain.ts';
 import { ask, written } from './exchange.ts';
 import { FolderStore, unfinishedOf } from './folder-store.ts';
 import { firstLine, upToEnd } from './job-input.ts';
-import { endsIn, prunePieces, putPiece } from './piece-jobs.ts';
+import { endsIn, prunePieces, pruneReceipts, putPiece } from './piece-jobs.ts';
 import { readMany } from './read-many.ts';
+import { keyIdOf } from './receipts.ts';
 import { expiredOf } from './retention.ts';
 import { type Bytes, listingOf, notedIn, prune, putBackup, type Store, verify } from './store.ts';
 
@@ -33,13 +36,14 @@ const STALLED_MS = 90_000;
 const NICENESS = 10;
 
 export async function runBackupJob(): Promise<number> {
-  process.umask(0o077);
+  // Every file is created with its own mode, and a directory with that of the destination.
+  process.umask(0);
   const onProgress = watchOver();
   try {
     const { line, rest } = await firstLine(process.stdin);
     const job = jobIn(line);
     // The log must keep up also on a busy host, and its jobs are short.
-    if (job.kind !== 'sendPiece' && job.kind !== 'findEnds') lowerPriority();
+    if (!['sendPiece', 'findEnds', 'checkChain'].includes(job.kind)) lowerPriority();
     await carryOut(job, { input: rest, onProgress });
     return 0;
   } catch (error) {
@@ -94,13 +98,14 @@ async function carryOut(
     location: store.location,
     names: () => store.names().finally(onProgress),
     namesIn: (folder, range) => store.namesIn(folder, range).finally(onProgress),
+    bytesOf: (name) => store.bytesOf(name).finally(onProgress),
     read: (name) => moving(store.read(name)),
     write: (name, bytes, size) => store.write(name, moving(bytes), size),
     remove: (name) => store.remove(name).finally(onProgress),
   });
   const toWrite = async (to: JobOf<'send' | 'sendPiece'>) =>
     watched(await storeOf(to.store, onProgress, (await isOnLogDisk(to)) ? to.keepFreeBytes : 0));
-  const print = (result: BackupNote | UnreadNote | StoreEnds) =>
+  const print = (result: BackupNote | UnreadNote | StoreEnds | ChainCheck) =>
     written(process.stdout, Buffer.from(`${JSON.stringify(result)}\n`));
   switch (job.kind) {
     case 'take': {
@@ -116,15 +121,19 @@ async function carryOut(
     case 'send':
       return send(job, await toWrite(job));
     case 'sendPiece': {
-      const { piece, recipients } = job;
+      const { piece, recipients, sentBy } = job;
       const [store, isEncrypted] = [await toWrite(job), recipients.length > 0];
       if (job.store.kind === 'folder' && !job.isFirst) await refuseEmptied(job.store.path, piece);
       const bytes = isEncrypted ? await encrypted(upToEnd(input), recipients) : upToEnd(input);
-      return putPiece(store, pieceName(piece, { isEncrypted }), bytes);
+      const sender = sentBy === undefined ? undefined : { sentBy, keyId: keyIdOf(recipients) };
+      return putPiece(store, { name: pieceName(piece, { isEncrypted }), sender }, bytes);
     }
     case 'findEnds':
       if (job.store.kind === 'folder') await deviceOf(job.store.path);
       return print(await endsIn(watched(await storeOf(job.store, onProgress)), job.generationId, job.sinceUnixMs));
+    case 'checkChain':
+      if (job.store.kind === 'folder') await deviceOf(job.store.path);
+      return print(await checkChain(watched(await storeOf(job.store, onProgress)), job));
     case 'list':
       for (const note of await listingOf(watched(await storeOf(job.store, onProgress)), job.clusterId))
         await print(note);
@@ -202,7 +211,7 @@ async function take(job: JobOf<'take'>, snapshot: Bytes, own: FolderStore): Prom
     }
   }
   await own.write(name, file());
-  return { ...about, snapshotBytes, fileBytes, fileSha256: ofFile.digest('hex') };
+  return { ...about, keyId: keyIdOf(recipients), snapshotBytes, fileBytes, fileSha256: ofFile.digest('hex') };
 }
 
 async function encrypted(bytes: AsyncIterable<Uint8Array>, recipients: readonly string[]): Promise<Bytes> {
@@ -235,9 +244,14 @@ async function send({ folder, clusterId, notes, keep }: JobOf<'send'>, store: St
     return backup?.clusterId === clusterId && backup.name !== notes[0]?.name;
   });
   const old = noted.filter((one) => expired.has(one.name) || isGone(one)).map(({ name }) => name);
-  const [oldest] = [...there, ...sent]
+  const kept = [...there, ...sent]
     .filter(({ name }) => !expired.has(name))
     .sort((a, b) => a.createdAtUnixMs - b.createdAtUnixMs);
-  const reason = (await prune(store, [...old, ...unfinished])) ?? (oldest ? await prunePieces(store, oldest) : null);
+  // Another node may still be verifying the segments after the previous backup.
+  const [oldest, previous] = [kept[0], kept.at(-2)];
+  const reason =
+    (await prune(store, [...old, ...unfinished])) ??
+    (oldest ? await prunePieces(store, oldest) : null) ??
+    (previous ? await pruneReceipts(store, previous) : null);
   if (reason !== null) await written(process.stdout, Buffer.from(reason));
 }

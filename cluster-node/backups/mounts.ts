@@ -7,7 +7,10 @@ import { formatDuration } from '../contract/wording.ts';
 /** Long enough for an automounter and for disks that sleep. */
 const ANSWER_MS = 30_000;
 
-/** Whether the folder shares its file system with the node's data or with `/`. Rejects if its mount hangs or is missing. */
+/** As `stat` names them. No two hosts mount one of these, even if this host exports it to the others. */
+const LOCAL_FILE_SYSTEMS = new Set(['ext2/ext3', 'xfs', 'btrfs', 'zfs', 'f2fs']);
+
+/** Whether the folder is on a local file system, or on that of the node's data or of `/`. Rejects if its mount hangs or is missing. */
 export async function isOnOwnDisk(
   path: string,
   { dataDir, signal, fstabPath = '/etc/fstab' }: { dataDir: string; signal: AbortSignal; fstabPath?: string },
@@ -25,7 +28,7 @@ export async function isOnOwnDisk(
       },
     );
   // No cache answers these. A process that hangs may outlive SIGKILL, and a job would keep 70 MB at each attempt.
-  await ask('stat', '--file-system');
+  const type = await ask('stat', '--file-system', '--format=%T');
   await ask('touch', '--no-create');
   await ask('sync');
   const missing = missingMount((await ask('realpath', '--canonicalize-missing')) ?? path, {
@@ -35,7 +38,7 @@ export async function isOnOwnDisk(
   if (missing !== null) throw new Error(`${missing} is in /etc/fstab, but is not mounted; mount it`);
   const device = await ask('stat', '--dereference', '--format=%d');
   const own = await Promise.all([dataDir, '/'].map((one) => stat(one, { bigint: true })));
-  return own.some(({ dev }) => String(dev) === device);
+  return LOCAL_FILE_SYSTEMS.has(type ?? '') || own.some(({ dev }) => String(dev) === device);
 }
 
 /** The mount point that should hold the path, if nothing is mounted there or further down. */

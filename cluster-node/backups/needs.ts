@@ -1,6 +1,8 @@
 /** What a cluster's backups need now, and which nodes can do it. Pure: each node computes it from what all of them hold. */
 import * as z from 'zod';
 import { type BackupNote, type BackupSettings, backupNoteSchema, DEFAULT_KEEP } from '../contract/backups.ts';
+import { followersFirst } from './peer-states.ts';
+import { keyIdOf } from './receipts.ts';
 import { expiredOf, newestFirst } from './retention.ts';
 
 /** `copy`: the newest backup to a second host. `send`: to the store. `spread`: an older one that has lost a host. */
@@ -27,6 +29,7 @@ export type Holding = z.infer<typeof holdingSchema>;
 export interface Policy extends BackupSettings {
   readonly everyMs: number;
   readonly revision: number;
+  readonly generationId?: string;
   /** The log can continue no backup up to this time, so a later one is due. */
   readonly wantedAfterUnixMs?: number | null;
 }
@@ -56,9 +59,14 @@ export function nextDueUnixMs(lastUnixMs: number, everyMs: number): number {
   return (Math.floor(lastUnixMs / everyMs) + 1) * everyMs;
 }
 
-/** A backup in the clear does not count once encryption is wanted. */
-export function isSuitable({ isEncrypted }: BackupNote, { recipients }: Policy): boolean {
-  return isEncrypted || recipients === undefined;
+/**
+ * A backup no longer counts once the keys or the generation have changed. Notes of earlier releases may name neither; at the
+ * destination, the verifier has those replaced.
+ */
+export function isSuitable(note: BackupNote, { recipients, generationId }: Policy): boolean {
+  const hasKeys =
+    note.keyId === undefined ? note.isEncrypted || recipients === undefined : note.keyId === keyIdOf(recipients);
+  return hasKeys && (note.generationId ?? generationId) === generationId;
 }
 
 export function needsOf({ holdings, voters, nowUnixMs }: Survey, policy: Policy): Partial<Record<Task, Need>> {
@@ -69,9 +77,7 @@ export function needsOf({ holdings, voters, nowUnixMs }: Survey, policy: Policy)
   const newest = all.find((one) => isSuitable(one, policy));
   // A node with earlier settings might not encrypt, or send to a store that was given up.
   const latest = Math.max(...holdings.map(({ revision }) => revision));
-  const able = holdings
-    .filter(({ revision }) => revision === latest)
-    .sort((a, b) => Number(a.leads) - Number(b.leads) || a.memberSlot - b.memberSlot);
+  const able = holdings.filter(({ revision }) => revision === latest).sort(followersFirst);
   const isDue =
     newest === undefined ||
     nowUnixMs >= nextDueUnixMs(newest.createdAtUnixMs, policy.everyMs) ||

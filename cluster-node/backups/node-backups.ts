@@ -1,4 +1,4 @@
-/** Connects the keeper and the shipper to a running node: its disk, its state, the other members and its duties. */
+/** Connects the keeper, the shipper and the verifier to a running node: its disk, its state, the other members and its duties. */
 import { existsSync } from 'node:fs';
 import { stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -24,13 +24,15 @@ import type { DutiesFile } from '../contract/duties.ts';
 import { generationIdOf } from '../contract/generation.ts';
 import type { MemberAddress, NodeConfig } from '../contract/node-config.ts';
 import type { ShipperState } from '../contract/shipping.ts';
+import type { VerifierState } from '../contract/verification.ts';
 import type { TlsTexts } from '../net/current-tls.ts';
 import { peerNodeIds } from '../peer/identity.ts';
 import { answer, holdingOf } from './exchange.ts';
 import { FolderStore, leftoversIn } from './folder-store.ts';
 import { BackupKeeper, type KeeperPort } from './keeper.ts';
 import type { Policy } from './needs.ts';
-import { type LogSource, shipperOf } from './node-shipping.ts';
+import { type LogSource, prepareTail, shipperOf } from './node-shipping.ts';
+import { NodeVerification } from './node-verification.ts';
 import { PRUNE_PIECES_MS } from './piece-jobs.ts';
 import { MOST_JOB_MS, runJob } from './run-job.ts';
 import { sendToStore } from './sender.ts';
@@ -51,6 +53,7 @@ export interface NodeBackupsParts {
   readonly standing: KeeperPort['standing'];
   /** The other members that this node is connected to. */
   readonly peers: () => readonly MemberAddress[];
+  readonly tell: (to: number, state: VerifierState) => void;
   readonly stateBytes: () => number;
   /** Everything that was acknowledged before the call. A piece is valid until the next is requested. */
   readonly snapshot: () => Promise<SnapshotSource>;
@@ -75,9 +78,12 @@ export class NodeBackups {
   readonly #own: FolderStore;
   readonly #keeper: BackupKeeper;
   readonly #shipper: LogShipper | null;
+  readonly #verification: NodeVerification;
   readonly #closed = new AbortController();
   #dutiesChanged = new AbortController();
   #wantedAfterUnixMs: number | null = null;
+  /** The time of the newest backup when the destination or the keys last changed. */
+  #replacedUnixMs = 0;
   #duties: DutiesFile | null = null;
   #notes: BackupNote[] = [];
   #pruning: BackupReport['pruning'];
@@ -111,7 +117,13 @@ export class NodeBackups {
     };
     this.#keeper = new BackupKeeper(port, parts.everyMs);
     this.#shipper = parts.log && this.#shipperOn(parts.log, (text) => port.onFailure(text));
+    this.#verification = this.#verificationOn((text) => port.onFailure(text));
     parts.duties.follow((file) => {
+      const hasChanged = this.#verification.follow(file?.duties.backups);
+      // The first duties of a node that has just started are no change.
+      const isStarting = this.#duties === null && this.#keeper.report().lookedAtUnixMs === 0;
+      if (hasChanged && !isStarting && file?.duties.backups?.store)
+        this.#replacedUnixMs = this.#keeper.report().lastAtUnixMs ?? 0;
       this.#dutiesChanged.abort();
       this.#dutiesChanged = new AbortController();
       this.#duties = file;
@@ -133,11 +145,23 @@ export class NodeBackups {
       ...(this.#pruning && { pruning: this.#pruning }),
       ...(atUnixMs > 0 && { sent: { atUnixMs, ...(isOwn && { revision: note.revision }) } }),
       ...(this.#shipper && handling.location !== null && { log: this.#shipper.report() }),
+      verification: this.#verification.verifier?.report(),
     };
   }
 
-  hear(from: number, state: ShipperState): void {
-    this.#shipper?.hear(from, state);
+  hear(from: number, call: { shipping: ShipperState } | { verification: VerifierState }): void {
+    if ('shipping' in call) this.#shipper?.hear(from, call.shipping);
+    else this.#verification.verifier?.hear(from, call.verification);
+  }
+
+  /** Runs `stopServing`, and then archives every write that this node has acknowledged, if the destination answers in time. */
+  async archiveTailAfter(stopServing: () => Promise<void>): Promise<void> {
+    const { log, logger } = this.#parts;
+    if (log === null || this.#shipper === null || this.#duties?.duties.backups?.store === undefined)
+      return stopServing();
+    const sendTail = prepareTail(log, this.#shipper);
+    await stopServing();
+    await sendTail().catch(({ message }: Error) => logger.warn(`could not archive the end of the log: ${message}`));
   }
 
   /** Old backups then make room for the log. */
@@ -154,14 +178,7 @@ export class NodeBackups {
 
   test({ testId, timeoutMs }: AdminParams<'testBackup'>): Promise<AdminResult<'testBackup'>> {
     if (this.#test?.testId !== testId) {
-      const ended = this.#keeper.takeNow().then(
-        (note) =>
-          ({
-            state: 'taken',
-            note,
-            isOnOwnDisk: this.report().ownDiskOf !== undefined,
-            warning: this.#pruning?.warning,
-          }) as const,
+      const ended = this.#takeAndVerify().catch(
         (error: Error) => ({ state: 'failed', reason: error.message, lack: lackOf(error) }) as const,
       );
       this.#test = { testId, ended };
@@ -171,6 +188,17 @@ export class NodeBackups {
 
   close(): void {
     this.#closed.abort();
+  }
+
+  async #takeAndVerify(): Promise<AdminResult<'testBackup'>> {
+    const note = await this.#keeper.takeNow();
+    const { problems, verifiedBy } = await this.#verification.test();
+    const failed = problems.find(({ kind }) => kind !== 'ownDisk');
+    if (failed) return { state: 'failed', reason: failed.text, nextStep: failed.nextStep };
+    const isOnOwnDisk = this.report().ownDiskOf !== undefined;
+    const [local] = isOnOwnDisk ? [] : problems;
+    const warning = local ? `${local.text} ${local.nextStep}` : this.#pruning?.warning;
+    return { state: 'taken', note, isOnOwnDisk, warning, ...(problems.length === 0 && { verifiedBy }) };
   }
 
   async #run(): Promise<void> {
@@ -183,7 +211,13 @@ export class NodeBackups {
 
   #tick(): void {
     void this.#shipper?.tick();
-    const wanted = this.#shipper?.backupWantedAfter ?? null;
+    const { verifier } = this.#verification;
+    this.#verification.tick();
+    // With a destination, even a new cluster takes its first backup at once.
+    const wanted =
+      verifier && this.#parts.standing().hasQuorum
+        ? Math.max(this.#replacedUnixMs, verifier.backupWantedAfterUnixMs, this.#shipper?.backupWantedAfter ?? 0)
+        : null;
     if (wanted !== null && wanted !== this.#wantedAfterUnixMs) this.#keeper.wake();
     this.#wantedAfterUnixMs = wanted;
     void this.#keeper.tick();
@@ -205,12 +239,40 @@ export class NodeBackups {
       prepare: async (bytes) => {
         const { store, recipients = [] } = this.#policy();
         if (store === undefined) throw new Error('the store was given up');
+        const { verifier } = this.#verification;
         const { timeoutMs, signal: closed } = this.#limits(bytes / NETWORK_BYTES_PER_MS);
         const signal = AbortSignal.any([closed, this.#dutiesChanged.signal]);
         return {
           job: { store: this.#reached(store), recipients, ...(await this.#prepared()) },
           limits: { timeoutMs, signal },
+          onWritten: (point) => verifier?.onWritten(point),
         };
+      },
+    });
+  }
+
+  #verificationOn(onFailure: (text: string) => void): NodeVerification {
+    const { loaded, peers, standing, tell } = this.#parts;
+    return new NodeVerification({
+      self: loaded.self,
+      tell,
+      onFailure,
+      leads: () => standing().leads,
+      isOnlyMember: () => standing().voters.length === 1,
+      peers: () =>
+        peers()
+          .map(({ memberSlot }) => memberSlot)
+          .filter((slot) => standing().voters.includes(slot)),
+      prepare: () => {
+        const { store } = this.#policy();
+        if (store === undefined) throw new Error('the store was given up');
+        const job = {
+          folder: loaded.dataDir,
+          store: this.#reached(store),
+          generationId: generationIdOf(loaded.config),
+        };
+        // The size of the archived log is unknown, and the job ends itself if nothing moves.
+        return { job, limits: this.#limits(MOST_JOB_MS) };
       },
     });
   }
@@ -225,7 +287,13 @@ export class NodeBackups {
     if (this.#lacksDuties())
       throw new Error(`${loaded.dutiesPath} cannot be used; applying the cluster's plan writes it again`);
     const { revision = 0, backups } = this.#duties?.duties ?? {};
-    return { everyMs, revision, ...backups, wantedAfterUnixMs: this.#wantedAfterUnixMs };
+    return {
+      everyMs,
+      revision,
+      generationId: generationIdOf(loaded.config),
+      ...backups,
+      wantedAfterUnixMs: this.#wantedAfterUnixMs,
+    };
   }
 
   /** Also deletes what interrupted jobs have left. No job runs meanwhile. */
@@ -287,15 +355,28 @@ export class NodeBackups {
     await runJob(job, this.#limits(note.fileBytes / NETWORK_BYTES_PER_MS));
   }
 
-  async #send(notes: readonly BackupNote[], { store, keep = DEFAULT_KEEP }: Policy): ReturnType<KeeperPort['send']> {
+  async #send(
+    notes: readonly BackupNote[],
+    { store, revision, keep = DEFAULT_KEEP }: Policy,
+  ): ReturnType<KeeperPort['send']> {
     if (store === undefined) return { isOnOwnDisk: false };
     const reached = this.#reached(store);
     const { clusterId } = this.#parts.loaded.config;
+    const signed = notes.map((note) => ({ ...note, sentBy: this.#parts.loaded.self.memberSlot }));
     const sent = await sendToStore(
-      { kind: 'send', ...(await this.#prepared()), clusterId, notes: [...notes], store: reached, keep },
-      this.#limits(notes.reduce((sum, { fileBytes }) => sum + fileBytes, 0) / NETWORK_BYTES_PER_MS + PRUNE_PIECES_MS),
+      { kind: 'send', ...(await this.#prepared()), clusterId, notes: signed, store: reached, keep },
+      this.#limits(
+        notes.reduce((sum, { fileBytes }) => sum + fileBytes, 0) / NETWORK_BYTES_PER_MS + 2 * PRUNE_PIECES_MS,
+      ),
     );
     this.#notePruning(sent.printed);
+    const [newest] = notes;
+    if (newest !== undefined && revision === this.#duties?.duties.revision)
+      this.#verification.verifier?.onWritten({
+        slot: newest.slot ?? 0,
+        revision: newest.revision,
+        untilUnixMs: newest.createdAtUnixMs,
+      });
     return sent;
   }
 

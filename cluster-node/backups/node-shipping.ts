@@ -2,17 +2,21 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { JobOf, ReachedStore } from '../contract/backup-jobs.ts';
 import type { Entry } from '../contract/peer.ts';
-import { type ShipperState, storeEndsSchema } from '../contract/shipping.ts';
+import { type LogPoint, type ShipperState, storeEndsSchema } from '../contract/shipping.ts';
 import { type PieceHead, PieceWriter } from '../formats/piece-format.ts';
 import { EntryDamagedError } from '../storage/errors.ts';
 import type { Storage } from '../storage/storage.ts';
-import type { JobLimits } from './run-job.ts';
+import { type JobLimits, tookTooLong } from './run-job.ts';
 import { sendToStore } from './sender.ts';
 import { type Cut, LogShipper, type ShipperPort } from './shipper.ts';
 
 /** What only the running node has. */
 export interface LogSource extends Pick<ShipperPort, 'nowUnixMs' | 'tell' | 'cut'> {
   readonly generationId: string;
+  /** What this node has applied, without asking a quorum. */
+  readonly applied: () => Promise<Omit<Cut, 'untilUnixMs'>>;
+  /** A majority has confirmed this node's log. */
+  readonly isAgreed: () => boolean;
   readonly log: Pick<Storage, 'firstSlot' | 'bytesBetween' | 'readEntries'>;
   readonly standing: () => Pick<ShipperState, 'leads' | 'isAble'> & { readonly appliedUpTo: number };
   /** Asks that the log be kept from this slot on, but not more of it than these bytes. null: nothing is needed. */
@@ -31,6 +35,7 @@ export interface ShippingParts extends LogSource, Pick<ShipperPort, 'self' | 'du
       readonly store: ReachedStore;
     };
     readonly limits: JobLimits;
+    readonly onWritten: (point: LogPoint) => void;
   }>;
 }
 
@@ -40,6 +45,29 @@ const MEASURE_EVERY_MS = 5000;
 const READ_BYTES = 256 * 1024;
 /** The log notes that a slot is decided a moment after the slot is applied. */
 const DECIDED = { lookEveryMs: 50, withinMs: 10_000 };
+
+/** The whole stop must fit into the ten seconds that a service manager waits, and into half of `STOP_TURN_MS`. */
+const TAIL_MS = 5000;
+const CONFIRM_MS = 200;
+
+/**
+ * Call this when a node begins to stop, and the returned function when it has answered its last client. That archives every
+ * write that the node has acknowledged, or rejects with the reason.
+ */
+export function prepareTail(log: LogSource, shipper: LogShipper): () => Promise<void> {
+  // Neither may be possible later, because the other nodes may be stopping too.
+  const wasAgreed = log.isAgreed();
+  const confirmed = log.cut().then(
+    ({ untilUnixMs }) => untilUnixMs,
+    () => 0,
+  );
+  const send = async () => {
+    const untilUnixMs = await Promise.race([confirmed, sleep(CONFIRM_MS, 0)]);
+    if (wasAgreed || log.isAgreed()) await shipper.sendTail({ ...(await log.applied()), untilUnixMs });
+  };
+  const giveUp = () => sleep(TAIL_MS, null, { ref: false }).then(() => Promise.reject(tookTooLong(TAIL_MS)));
+  return () => Promise.race([send(), giveUp()]);
+}
 
 export function shipperOf(parts: ShippingParts): LogShipper {
   const { log, generationId } = parts;
@@ -66,8 +94,13 @@ export function shipperOf(parts: ShippingParts): LogShipper {
   const send = async (from: number, { slot: lastSlot, ...cut }: Cut, isFirst: boolean) => {
     const head = { ...cut, generationId, firstSlot: from, lastSlot };
     if (lastSlot < from - 1) throw new Error(`the store has slot ${from - 1}, which this cluster has not reached`);
-    const { job, limits } = await parts.prepare(log.bytesBetween(from, lastSlot));
-    await sendToStore({ ...job, kind: 'sendPiece', piece: head, isFirst }, limits, bytesOf(head));
+    const { job, limits, onWritten } = await parts.prepare(log.bytesBetween(from, lastSlot));
+    await sendToStore(
+      { ...job, kind: 'sendPiece', piece: head, isFirst, sentBy: parts.self.memberSlot },
+      limits,
+      bytesOf(head),
+    );
+    onWritten({ slot: lastSlot, revision: cut.revision, untilUnixMs: cut.untilUnixMs });
   };
   // Until the duties are read, all of it may be needed.
   parts.keep({ fromSlot: 1, mostBytes });

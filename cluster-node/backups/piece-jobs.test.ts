@@ -57,7 +57,7 @@ describe.for([
     };
     expect(await slots()).toEqual([undefined, undefined]);
     await backUp(store, 10);
-    for (const name of [nameOf(11, 20), nameOf(21, 30), nameOf(35, 40)]) await putPiece(store, name, bytes);
+    for (const name of [nameOf(11, 20), nameOf(21, 30), nameOf(35, 40)]) await putPiece(store, { name }, bytes);
     expect(await slots()).toEqual([10, 30]);
     await backUp(store, 32);
     expect(await slots()).toEqual([32, 30]);
@@ -74,7 +74,7 @@ describe.for([
     const ofSlowClock = nameOf(21, 25, { untilUnixMs: HOUR_MS });
     const kept = [`${FOLDER}/0-notes.txt`, `${nameOf(3, 4)}.copy`, ofSlowClock, nameOf(15, 30)];
     const foreign = nameOf(1, 2, { generationId: 'c-other001' });
-    for (const name of [...gone, ...kept, foreign]) await putPiece(store, name, bytes);
+    for (const name of [...gone, ...kept, foreign]) await putPiece(store, { name }, bytes);
     expect(await prunePieces(store, await backUp(store, 20))).toBeNull();
     expect((await store.namesIn(FOLDER)).sort()).toEqual(kept.sort());
     expect(await store.namesIn('c-other001.log')).toEqual([foreign]);
@@ -82,14 +82,16 @@ describe.for([
 
   it('leaves nothing of a piece whose node dies', async () => {
     const store = await open();
-    await expect(putPiece(store, nameOf(1, 2), upToEnd([Buffer.from('3\nabc')]))).rejects.toThrow('not given all');
+    await expect(putPiece(store, { name: nameOf(1, 2) }, upToEnd([Buffer.from('3\nabc')]))).rejects.toThrow(
+      'not given all',
+    );
     expect(await store.namesIn(FOLDER)).toEqual([]);
   });
 
   it('reads many pieces in order, up to the first that is missing', async () => {
     const store = await open();
     const names = Array.from({ length: 20 }, (_, at) => nameOf(1, at + 1));
-    for (const name of names) await putPiece(store, name, [Buffer.from(name)]);
+    for (const name of names) await putPiece(store, { name }, [Buffer.from(name)]);
     const [reader, found] = [new FileStreamReader(), [] as string[]];
     const read = async () => {
       for await (const chunk of readMany(store, [...names, nameOf(1, 99), ...names]))
@@ -102,20 +104,20 @@ describe.for([
 
 it('sends a piece of unknown size to S3 in parts', async () => {
   const [store, large] = [await bucket(), Buffer.alloc(17 * 2 ** 20, 'piece')];
-  await putPiece(store, nameOf(1, 2), [large]);
+  await putPiece(store, { name: nameOf(1, 2) }, [large]);
   expect((await buffer(store.read(nameOf(1, 2)))).equals(large)).toBe(true);
 });
 
 it('deletes a piece that comes back changed', async () => {
   const store = new FolderStore(folder());
   store.read = () => Readable.from([Buffer.from('bites')]);
-  await expect(putPiece(store, nameOf(1, 2), bytes)).rejects.toThrow('other bytes');
+  await expect(putPiece(store, { name: nameOf(1, 2) }, bytes)).rejects.toThrow('other bytes');
   expect(await store.namesIn(FOLDER)).toEqual([]);
 });
 
 it('writes no piece through a link, into a missing store, or into the space of the log', async () => {
   const [path, elsewhere] = [folder(), folder()];
-  const put = (store: Store) => putPiece(store, nameOf(1, 2), bytes);
+  const put = (store: Store) => putPiece(store, { name: nameOf(1, 2) }, bytes);
   await expect(put(new FolderStore(path, Number.MAX_VALUE))).rejects.toThrow('kept free for the log');
   await expect(put(new FolderStore(join(path, 'unmounted')))).rejects.toThrow('ENOENT');
   symlinkSync(elsewhere, join(path, FOLDER));

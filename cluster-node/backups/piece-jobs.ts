@@ -6,22 +6,31 @@ import { piecesAfter } from '../contract/periods.ts';
 import { type NamedPiece, pieceFolderOf, pieceNameStart, readPieceName } from '../contract/pieces.ts';
 import type { StoreEnds } from '../contract/shipping.ts';
 import { finishedNameOf } from './folder-store.ts';
+import { listReceipts, type Receipt, receiptName } from './receipts.ts';
 import { newestFirst } from './retention.ts';
 import { type Bytes, MOST_NOTE_BYTES, notedIn, type Store, textOf } from './store.ts';
 
 /** Pieces and backups are dated by different clocks. */
-const SKEW_MS = 600_000;
+export const SKEW_MS = 600_000;
 /** Nodes of an earlier generation may still send backups too. */
 const NOTES_TRIED = 3;
 const REMOVED_AT_ONCE = 16;
 /** What is left then goes after the next backup. */
 export const PRUNE_PIECES_MS = 120_000;
 
+interface PieceOrder {
+  readonly name: string;
+  /** Missing: it gets no receipt. */
+  readonly sender?: Pick<Receipt, 'sentBy' | 'keyId'> | undefined;
+}
+
 /** Writes a piece and reads it back. It compares a CRC-32, because SHA-256 would be half of the job's work. */
-export async function putPiece(store: Store, name: string, bytes: Bytes): Promise<void> {
+export async function putPiece(store: Store, { name, sender }: PieceOrder, bytes: Bytes): Promise<void> {
   const [sent, read] = [new Tally(), new Tally()];
   async function* tallied() {
     for await (const chunk of bytes) yield sent.add(chunk);
+    // Before the piece appears, so that a crash leaves no piece without its receipt.
+    if (sender) await store.write(receiptName({ name, ...sender, bytes: sent.bytes, crc: sent.crc }), []);
   }
   await store.write(name, tallied());
   for await (const chunk of store.read(name)) read.add(chunk);
@@ -31,7 +40,7 @@ export async function putPiece(store: Store, name: string, bytes: Bytes): Promis
   throw new Error(`${store.location} gave a piece back with other bytes than it was given`);
 }
 
-class Tally {
+export class Tally {
   bytes = 0;
   crc = 0;
 
@@ -81,7 +90,7 @@ async function newestNoteOf(store: Store, generationId: string): Promise<BackupN
   return null;
 }
 
-async function noteOf(store: Store, name: string): Promise<BackupNote | null> {
+export async function noteOf(store: Store, name: string): Promise<BackupNote | null> {
   return noteIn((await textOf(store.read(name + NOTE_ENDING), MOST_NOTE_BYTES)) ?? '');
 }
 
@@ -104,10 +113,26 @@ export async function prunePieces(store: Store, oldest: NamedBackup): Promise<st
       const piece = pieceIn(name);
       return piece !== null && isExpired(piece);
     });
-    for (let at = 0; at < expired.length && performance.now() < untilMs; at += REMOVED_AT_ONCE)
-      await Promise.all(expired.slice(at, at + REMOVED_AT_ONCE).map((name) => store.remove(name)));
+    await removeUntil(store, expired, untilMs);
     return null;
   } catch (error) {
     return (error as Error).message;
   }
+}
+
+/** Only the segments after the newest backup are verified. Returns why the deletion has failed, or null. */
+export async function pruneReceipts(store: Store, { clusterId, createdAtUnixMs }: NamedBackup): Promise<string | null> {
+  const untilMs = performance.now() + PRUNE_PIECES_MS;
+  try {
+    const receipts = await listReceipts(store, clusterId, { side: 'before', unixMs: createdAtUnixMs - SKEW_MS });
+    await removeUntil(store, receipts.map(receiptName), untilMs);
+    return null;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+async function removeUntil(store: Store, names: readonly string[], untilMs: number): Promise<void> {
+  for (let at = 0; at < names.length && performance.now() < untilMs; at += REMOVED_AT_ONCE)
+    await Promise.all(names.slice(at, at + REMOVED_AT_ONCE).map((name) => store.remove(name)));
 }

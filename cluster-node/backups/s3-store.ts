@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { type Layout, layoutsOf } from './s3-address.ts';
 import { type ReachedS3, S3Client, type S3Parts, S3Refusal, valuesIn } from './s3-client.ts';
-import { type Bytes, isInRange, type NameRange, type Size, type Store } from './store.ts';
+import { type Bytes, isInRange, type NameRange, type Size, sizeOf, type Store } from './store.ts';
 
 /** Each page has up to 1,000 names. */
 const MOST_PAGES = 100;
@@ -25,6 +25,7 @@ export class S3Store implements Store {
   readonly location: string;
   readonly #client: S3Client;
   readonly #url: URL;
+  readonly #listedBytes = new Map<string, number>();
 
   constructor(store: ReachedS3, parts: S3Parts) {
     this.location = store.url;
@@ -53,6 +54,10 @@ export class S3Store implements Store {
       }
     }
     throw refusal ?? new Error(`${this.location} does not answer like a bucket of S3`);
+  }
+
+  async bytesOf(name: string): Promise<number> {
+    return this.#listedBytes.get(name) ?? (await sizeOf(this.read(name))).fileBytes;
   }
 
   read(name: string): AsyncIterable<Uint8Array> {
@@ -84,7 +89,9 @@ export class S3Store implements Store {
       const path = `${bucketPath}?list-type=2&delimiter=%2F&prefix=${encodeURIComponent(prefix + under)}${from}`;
       const { xml } = await this.#client.ask({ method: 'GET', path });
       if (!/<ListBucketResult[\s>]/.test(xml)) return null;
-      names.push(...valuesIn(xml, 'Key').map((key) => key.slice(prefix.length)));
+      const [keys, sizes] = [valuesIn(xml, 'Key').map((key) => key.slice(prefix.length)), valuesIn(xml, 'Size')];
+      names.push(...keys);
+      if (sizes.length === keys.length) keys.forEach((key, at) => this.#listedBytes.set(key, Number(sizes[at])));
       // Keys come in order.
       if (before !== undefined && (names.at(-1) ?? '') >= before) return names;
       if (valuesIn(xml, 'IsTruncated')[0] !== 'true') return names;

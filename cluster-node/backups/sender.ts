@@ -9,7 +9,7 @@ import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
-import { backupJobSchema, type JobOf, jobLine, SENDER_VARIABLE } from '../contract/backup-jobs.ts';
+import { type BackupJob, backupJobSchema, type JobOf, jobLine, SENDER_VARIABLE } from '../contract/backup-jobs.ts';
 import { written } from './exchange.ts';
 import { firstLine, upToEnd, withEnd } from './job-input.ts';
 import { isOnOwnDisk } from './mounts.ts';
@@ -22,7 +22,9 @@ const sentSchema = z.object({ printed: z.string(), isOnOwnDisk: z.boolean() });
 type Sent = z.infer<typeof sentSchema>;
 const answerSchema = z.union([sentSchema, z.object({ reason: z.string() })]);
 
-type StoreJob = JobOf<'send' | 'sendPiece' | 'findEnds'>;
+const STORE_JOBS = ['send', 'sendPiece', 'findEnds', 'checkChain'] as const;
+type StoreJob = JobOf<(typeof STORE_JOBS)[number]>;
+const isStoreJob = (job: BackupJob): job is StoreJob => STORE_JOBS.some((kind) => kind === job.kind);
 
 /** `piece`: the bytes for `sendPiece`; a chunk needs to be valid only until the next is requested. Rejects with the reason. */
 export async function sendToStore(job: StoreJob, limits: JobLimits, piece?: Bytes): Promise<Sent> {
@@ -58,7 +60,7 @@ async function sendFromHere(job: StoreJob, limits: JobLimits, piece: Bytes | und
   const { store } = job;
   return {
     isOnOwnDisk:
-      job.kind === 'send' &&
+      (job.kind === 'send' || (job.kind === 'checkChain' && job.checksMount)) &&
       store.kind === 'folder' &&
       (await isOnOwnDisk(store.path, { dataDir: job.folder, signal: limits.signal })),
     printed: await runJob(job, { ...limits, ...(piece && { input: withEnd(piece) }) }),
@@ -74,8 +76,7 @@ export async function runSender(): Promise<number> {
   socket.on('error', () => undefined);
   const { line, rest } = await firstLine(chunksOf(socket));
   const job = backupJobSchema.parse(JSON.parse(line));
-  if (!(job.kind === 'send' || job.kind === 'sendPiece' || job.kind === 'findEnds') || job.store.kind !== 'folder')
-    throw new Error('this only sends backups to a folder');
+  if (!isStoreJob(job) || job.store.kind !== 'folder') throw new Error('this only sends backups to a folder');
   const limits = { timeoutMs: MOST_JOB_MS, signal: closed.signal };
   const answer = await sendFromHere(job, limits, job.kind === 'sendPiece' ? upToEnd(rest) : undefined).catch(
     ({ message }: Error) => ({ reason: message }),

@@ -6,6 +6,7 @@
 import type { BackupTrouble, LogReport } from '../contract/backups.ts';
 import type { LogPoint, Progress, ShipperState, StoreEnds } from '../contract/shipping.ts';
 import { formatDuration } from '../contract/wording.ts';
+import { type PeerLinks, PeerStates } from './peer-states.ts';
 import {
   backupWantedAfter,
   IDLE_EVERY_MS,
@@ -25,17 +26,12 @@ export interface Cut extends LogPoint {
 }
 
 /** Everything outside the shipper. Calls reject with a reason for the operator. */
-export interface ShipperPort {
+export interface ShipperPort extends PeerLinks<ShipperState> {
   readonly self: { readonly memberSlot: number; readonly name: string };
   nowUnixMs(): number;
-  /** Monotonic. */
-  nowMs(): number;
   /** `location` null: there is no store. null: the duties are not known. */
   duties(): { readonly revision: number; readonly location: string | null } | null;
   standing(): Pick<ShipperState, 'leads' | 'isAble' | 'firstSlot' | 'sentUnixMs'> & { readonly appliedUpTo: number };
-  /** Member slots of the others that are connected. */
-  peers(): readonly number[];
-  tell(to: number, state: ShipperState): void;
   /** About how much of the log follows this slot. */
   bytesAfter(slot: number): number;
   /** Has every write that was acknowledged before the call. Rejects while this node's log is in doubt. */
@@ -49,8 +45,6 @@ export interface ShipperPort {
   onFailure(text: string): void;
 }
 
-const TELL_EVERY_MS = 4000;
-const SILENT_AFTER_MS = 10_000;
 /** A piece ends after this much of the log, whose records are larger than its own. */
 const PIECE_BYTES = 64 * 2 ** 20;
 /** Far more than a node keeps. */
@@ -61,10 +55,7 @@ const TROUBLE_AFTER_MS = 120_000;
 
 export class LogShipper {
   readonly #port: ShipperPort;
-  readonly #heard = new Map<number, { readonly state: ShipperState; readonly atMs: number }>();
-  /** Since when each of the others is connected. */
-  #connectedAtMs = new Map<number, number>();
-  #told = { text: '', atMs: Number.NEGATIVE_INFINITY };
+  readonly #peers: PeerStates<ShipperState>;
   #revision = 0;
   #progress: Progress | null = null;
   /** Ascending. They divide what waits for the store into pieces. */
@@ -77,11 +68,12 @@ export class LogShipper {
 
   constructor(port: ShipperPort) {
     this.#port = port;
+    this.#peers = new PeerStates(port);
     this.#lateSinceMs = port.nowMs();
   }
 
   hear(from: number, state: ShipperState): void {
-    this.#heard.set(from, { state, atMs: this.#port.nowMs() });
+    this.#peers.hear(from, state);
     const { progress } = state;
     if (progress === null || progress.location !== this.#port.duties()?.location) return;
     if (progress.location !== this.#progress?.location || progress.version > this.#progress.version)
@@ -98,7 +90,7 @@ export class LogShipper {
     if (revision !== this.#revision || isForgiven) this.#failure = null;
     if (this.#progress?.location !== location) this.#progress = null;
     this.#revision = revision;
-    this.#tell();
+    this.#peers.tell(this.#state());
     if (location === null) {
       [this.#trouble, this.#lateSinceMs] = [null, port.nowMs()];
       return port.keepFrom(null);
@@ -113,6 +105,19 @@ export class LogShipper {
     const own = { memberSlot: port.self.memberSlot, appliedUpTo, fullAtSlot: this.#cuts[0]?.slot ?? 0 };
     const step = this.#knowsLatestDuties() ? stepOf(situation, own) : null;
     await (step === null ? this.#cutIfFull(after?.slot ?? 0) : this.#take(step, location));
+  }
+
+  /**
+   * Sends the log up to `cut` at once, whoever is first in line, because this node is about to stop and the others may be
+   * stopping too. `untilUnixMs` 0: no quorum has confirmed a time for the cut. Rejects with the reason.
+   */
+  async sendTail(cut: Cut): Promise<void> {
+    const { progress, shippers } = this.#situation();
+    if (progress === null || progress.location !== this.#port.duties()?.location || !this.#knowsLatestDuties()) return;
+    const after = resumeAt(progress, shippers.slice(0, 1));
+    if (after === null || cut.slot <= after.slot) return;
+    const untilUnixMs = Math.max(cut.untilUnixMs, after.untilUnixMs);
+    await this.#port.send(after.slot + 1, { ...cut, untilUnixMs }, after !== progress.log);
   }
 
   /** See `backupWantedAfter`. */
@@ -135,36 +140,15 @@ export class LogShipper {
     return { revision: this.#revision, leads, isAble, firstSlot, sentUnixMs, ...work };
   }
 
-  #tell(): void {
-    const port = this.#port;
-    const [state, nowMs, peers] = [this.#state(), port.nowMs(), port.peers()];
-    const text = JSON.stringify([state, peers]);
-    this.#connectedAtMs = new Map(peers.map((peer) => [peer, this.#connectedAtMs.get(peer) ?? nowMs]));
-    if (text === this.#told.text && nowMs - this.#told.atMs < TELL_EVERY_MS) return;
-    this.#told = { text, atMs: nowMs };
-    for (const peer of peers) port.tell(peer, state);
-  }
-
-  #others() {
-    const nowMs = this.#port.nowMs();
-    return this.#port.peers().flatMap((memberSlot) => {
-      const heard = this.#heard.get(memberSlot);
-      return heard !== undefined && nowMs - heard.atMs < SILENT_AFTER_MS ? { ...heard.state, memberSlot } : [];
-    });
-  }
-
   #situation(): Situation {
     const own = { ...this.#state(), memberSlot: this.#port.self.memberSlot };
-    const shippers = [own, ...this.#others().filter(({ revision }) => revision === own.revision)];
+    const shippers = [own, ...this.#peers.others.filter(({ revision }) => revision === own.revision)];
     return { shippers, progress: this.#progress, nowUnixMs: this.#port.nowUnixMs() };
   }
 
   /** With earlier duties, this node might not encrypt, or send to a store that was given up. */
   #knowsLatestDuties(): boolean {
-    const others = this.#others();
-    const isAwaited = ([peer, atMs]: [number, number]) =>
-      this.#port.nowMs() - atMs < SILENT_AFTER_MS && !others.some(({ memberSlot }) => memberSlot === peer);
-    return ![...this.#connectedAtMs].some(isAwaited) && others.every(({ revision }) => revision <= this.#revision);
+    return !this.#peers.awaitsNewcomer && this.#peers.others.every(({ revision }) => revision <= this.#revision);
   }
 
   /** Every node does this, because any of them may be the one that sends after an outage. */
@@ -181,7 +165,7 @@ export class LogShipper {
     const port = this.#port;
     const revision = this.#revision;
     this.#isBusy = true;
-    this.#tell();
+    this.#peers.tell(this.#state());
     try {
       const progress = await (step.kind === 'list' ? this.#list(location) : this.#send(step.after));
       const version = Math.max((this.#progress?.version ?? 0) + 1, port.nowUnixMs());
@@ -193,7 +177,7 @@ export class LogShipper {
       this.#failure = { text, atUnixMs: port.nowUnixMs(), version: this.#progress?.version ?? 0 };
     } finally {
       this.#isBusy = false;
-      this.#tell();
+      this.#peers.tell(this.#state());
     }
   }
 

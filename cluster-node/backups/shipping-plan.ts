@@ -1,5 +1,6 @@
 /** What the log in the store needs next, and which node does it. Pure: each node computes it from what all have told. */
 import type { LogPoint, Progress, ShipperState, StoreEnds } from '../contract/shipping.ts';
+import { followersFirst } from './peer-states.ts';
 
 /** Half of the minute that the store may be behind. The rest is for the transfer, and for another node to take over. */
 export const PIECE_EVERY_MS = 30_000;
@@ -44,7 +45,7 @@ export function firstInLine({ shippers, progress }: Situation): Shipper | undefi
   const placeOf = ({ failure, leads }: Shipper) => (failure ? failure.atUnixMs + (leads ? LEADER_REST_MS : 0) : 0);
   return shippers
     .filter(({ isAble, firstSlot }) => isAble && (from === null || firstSlot <= from.slot + 1))
-    .sort((a, b) => placeOf(a) - placeOf(b) || Number(a.leads) - Number(b.leads) || a.memberSlot - b.memberSlot)[0];
+    .sort((a, b) => placeOf(a) - placeOf(b) || followersFirst(a, b))[0];
 }
 
 export function sentUnixMsOf(shippers: readonly Shipper[]): number {

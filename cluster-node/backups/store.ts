@@ -22,6 +22,8 @@ export interface Store {
   names(): Promise<string[]>;
   /** The files in a folder of the store, each as `FOLDER/NAME`. */
   namesIn(folder: string, range?: NameRange): Promise<string[]>;
+  /** The size of a file that was just listed. */
+  bytesOf(name: string): Promise<number>;
   read(name: string): AsyncIterable<Uint8Array>;
   /** The name appears only when everything is written. */
   write(name: string, bytes: Bytes, size?: Size): Promise<void>;

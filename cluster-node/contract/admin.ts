@@ -130,9 +130,16 @@ export const adminCalls = {
         state: z.literal('taken'),
         note: backupNoteSchema,
         isOnOwnDisk: z.boolean().optional(),
+        /** The node on another host that has read it from the destination. */
+        verifiedBy: z.string().optional(),
         warning: z.string().optional(),
       }),
-      z.object({ state: z.literal('failed'), reason: z.string(), lack: storeLackSchema.optional().catch(undefined) }),
+      z.object({
+        state: z.literal('failed'),
+        reason: z.string(),
+        nextStep: z.string().optional(),
+        lack: storeLackSchema.optional().catch(undefined),
+      }),
     ]),
   },
   /** The cluster's turn for maintenance. Both calls can be repeated. */

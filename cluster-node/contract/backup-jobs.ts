@@ -15,6 +15,7 @@ import type { DutiesFile } from './duties.ts';
 import { generationIdSchema } from './generation.ts';
 import { proxyOf, reachedProxySchema } from './outbound.ts';
 import { pieceNameSchema, pieceSchema } from './pieces.ts';
+import { chainSchema, keyIdSchema } from './verification.ts';
 
 const reachedStoreSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('folder'), path: z.string() }),
@@ -117,6 +118,8 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
     piece: pieceSchema,
     /** It follows a backup, and not another piece. */
     isFirst: z.boolean(),
+    /** The sender's member slot, for the receipt. During an upgrade, a node of 0.4.0 may start this program without it. */
+    sentBy: z.number().int().optional(),
     recipients: z.array(z.string()),
     store: reachedStoreSchema,
   }),
@@ -126,6 +129,17 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
     store: reachedStoreSchema,
     generationId: generationIdSchema,
     sinceUnixMs: z.number(),
+  }),
+  /** Prints `ChainCheck`. Of the files in the chain `known`, it checks only that they are there with their size. */
+  z.object({
+    kind: z.literal('checkChain'),
+    folder: own.folder,
+    store: reachedStoreSchema,
+    generationId: generationIdSchema,
+    keyId: keyIdSchema,
+    known: chainSchema.nullable(),
+    /** Also finds out what is mounted at the destination. */
+    checksMount: z.boolean(),
   }),
   /** Prints a note or an `UnreadNote` on each line. `clusterId` null: of all clusters. */
   z.object({ kind: z.literal('list'), store: reachedStoreSchema, clusterId: z.string().nullable() }),

@@ -6,6 +6,7 @@ import * as z from 'zod';
 import { authoritiesSchema } from './authorities.ts';
 import { generationIdSchema } from './generation.ts';
 import { pointSchema } from './shipping.ts';
+import { keyIdSchema, verificationReportSchema } from './verification.ts';
 
 /** In a node's data folder. */
 export const BACKUP_FOLDER = 'backups';
@@ -126,6 +127,10 @@ export const backupNoteSchema = z.object({
   /** Where in which log it was taken, so that pieces can continue it. Earlier releases note neither. */
   slot: z.number().int().min(0).optional(),
   generationId: generationIdSchema.optional(),
+  /** The keys that it is encrypted to. Missing before 0.5.0. */
+  keyId: keyIdSchema.optional(),
+  /** Only at the destination: the member slot of the node that has sent it there. Missing before 0.5.0. */
+  sentBy: z.number().int().optional(),
   snapshotBytes: z.number().int().min(1),
   fileBytes: z.number().int().min(1),
   fileSha256: z.string().regex(/^[0-9a-f]{64}$/),
@@ -182,6 +187,8 @@ export const backupReportSchema = z.object({
   sent: z.object({ atUnixMs: z.number(), revision: z.number().optional() }).optional(),
   /** Only while the log follows the backups to their store. */
   log: logReportSchema.optional(),
+  /** Only with a destination. Missing before 0.5.0. */
+  verification: verificationReportSchema.optional(),
 });
 export type BackupReport = z.infer<typeof backupReportSchema>;
 
@@ -198,5 +205,11 @@ export function backupTroubleIn(reports: readonly BackupReport[]): BackupTrouble
   const logs = reports.flatMap(({ log }) => log ?? []);
   const timeOf = ({ restorable }: LogReport) => restorable?.untilUnixMs ?? 0;
   const isPassed = (late: LogReport) => logs.some((other) => other.trouble === null && timeOf(other) > timeOf(late));
-  return ofBackups ?? logs.find((log) => log.trouble !== null && !isPassed(log))?.trouble ?? null;
+  const ofLog = logs.find((log) => log.trouble !== null && !isPassed(log))?.trouble;
+  const problem = reports.map(({ verification }) => verification?.problem).find((one) => one?.isLasting);
+  return (
+    ofBackups ??
+    ofLog ??
+    (problem ? { condition: 'backupFailed', text: problem.text, nextStep: problem.nextStep } : null)
+  );
 }

@@ -6,6 +6,7 @@ import { siteCallSchema } from './leader-site.ts';
 import { logReportSchema } from './log-report.ts';
 import { turnMessageSchema } from './maintenance.ts';
 import { shipperStateSchema } from './shipping.ts';
+import { verifierStateSchema } from './verification.ts';
 
 const changeOutcomeSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('changed'), members: z.array(memberSchema) }),
@@ -43,6 +44,7 @@ const memberCallSchema = z.union([
   changeCallSchema,
   siteCallSchema,
   z.object({ shipping: shipperStateSchema }),
+  z.object({ verification: verifierStateSchema }),
   z.object({ maintenance: turnMessageSchema }),
 ]);
 export type MemberCall = z.infer<typeof memberCallSchema>;

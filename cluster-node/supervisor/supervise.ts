@@ -25,7 +25,7 @@ const LOG_CHECK_MS = 2_000;
 /** The longest time that a node stays paused after its pause's holder was killed. */
 const PAUSE_CHECK_MS = 1_000;
 /** A leader needs far less than this to hand over and sync. */
-const STOP_GRACE_MS = 5_000;
+const STOP_GRACE_MS = 10_000;
 
 /**
  * Exit codes of the supervisor: 0 stopped on request, 1 failed, 2 usage error, 3 another one supervises this folder.

@@ -27,8 +27,16 @@ export type Schedule = z.infer<typeof scheduleSchema>;
 const lossSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('everything'), cause: z.enum(['noStore', 'ownDisk', 'nothingSent']) }),
   /** The store has every write until that time, which is on a host's clock. `revisions`: those after it; null: unknown. */
-  z.object({ kind: z.literal('since'), sinceUnixMs: z.number(), revisions: z.number().nullable() }),
-  z.object({ kind: z.literal('unknown') }),
+  z.object({
+    kind: z.literal('since'),
+    sinceUnixMs: z.number(),
+    revisions: z.number().nullable(),
+    /** The node that has read it all from another host than the writer's. */
+    verified: z.object({ by: z.string(), atUnixMs: z.number() }).optional(),
+    /** Why no node can do that. */
+    unverified: z.enum(['singleNode', 'earlierRelease']).optional(),
+  }),
+  z.object({ kind: z.literal('unknown'), cause: z.enum(['notVerifiedYet', 'verificationFailed']).optional() }),
 ]);
 export type Loss = z.infer<typeof lossSchema>;
 
@@ -45,6 +53,8 @@ export const backupsViewSchema = backupReportSchema
     notApplied: scheduleSchema.optional(),
     /** The last backup went to a folder on this host's own disk. */
     ownDiskOfHost: z.string().optional(),
+    /** What a node has found wrong with the destination. If it lasts, it becomes the `trouble`. */
+    problem: z.object({ text: z.string(), nextStep: z.string() }).optional(),
     /** Why expired backups are still in the store. */
     warning: z.string().optional(),
     /** Engines of earlier releases leave it out. */
@@ -155,13 +165,33 @@ const WHY_EVERYTHING = {
   nothingSent: 'the store has no backup of this data yet',
 };
 
+const WHY_UNKNOWN = {
+  notReported: 'no node reports how much is archived',
+  notVerifiedYet: 'the backup destination has not been verified yet',
+  verificationFailed: 'the backup destination has failed its verification',
+};
+
+const WHY_UNVERIFIED = {
+  singleNode: 'with one node, no second host can check the backup destination',
+  earlierRelease: 'the backup destination is checked only once all nodes run 0.5.0 or later',
+};
+
+const timeSince = (unixMs: number, nowUnixMs: number) => formatDuration(Math.max(1000, roughly(nowUnixMs - unixMs)));
+
 /** Follows "a loss of all hosts would cost". */
 export function describeLoss(loss: Loss, nowUnixMs: number): string {
-  if (loss.kind === 'unknown') return 'an unknown amount: no node says how far the store has come';
+  if (loss.kind === 'unknown') return `an unknown amount: ${WHY_UNKNOWN[loss.cause ?? 'notReported']}`;
   if (loss.kind === 'everything') return `all that you have not saved yourself: ${WHY_EVERYTHING[loss.cause]}`;
-  const { sinceUnixMs, revisions } = loss;
+  const { verified, unverified = 'earlierRelease', revisions } = loss;
+  const cost = describeCost(loss, nowUnixMs);
+  if (verified) return `${cost} (verified by ${verified.by} ${timeSince(verified.atUnixMs, nowUnixMs)} ago)`;
+  const sent = revisions === 0 ? 'every change was sent' : `at least ${cost}`;
+  return `an unverified amount (${sent}): ${WHY_UNVERIFIED[unverified]}`;
+}
+
+function describeCost({ sinceUnixMs, revisions }: Extract<Loss, { kind: 'since' }>, nowUnixMs: number): string {
   if (revisions === 0) return 'no change of a key';
-  const last = `the last ${formatDuration(Math.max(1000, roughly(nowUnixMs - sinceUnixMs)))}`;
+  const last = `the last ${timeSince(sinceUnixMs, nowUnixMs)}`;
   if (revisions === null) return `the writes of ${last}`;
   return `${revisions.toLocaleString('en-US')} ${revisions === 1 ? 'revision' : 'revisions'}, written in ${last}`;
 }
@@ -192,10 +222,16 @@ export function describeCopies({ copies }: Pick<ScheduledBackup, 'copies'>): str
 }
 
 /** Follows a sentence which says that the backups on the hosts are deleted. */
-export function sayWhatOutlivesHosts({ settings: { store }, inEffect = [], ownDiskOfHost }: BackupsView): string {
+export function sayWhatOutlivesHosts({
+  settings: { store },
+  inEffect = [],
+  ownDiskOfHost,
+  problem,
+}: BackupsView): string {
   if (store === undefined) return 'There is no copy off the hosts.';
   const stay = `Those in ${locationOf(store)} stay`;
   if (ownDiskOfHost !== undefined) return `${stay}, but that folder is on ${ownDiskOfHost}'s own disk.`;
+  if (problem !== undefined) return `${stay}, but may not be restorable: ${problem.text}`;
   const isUsed = inEffect.some(({ handling }) => handling?.location === locationOf(store));
   return isUsed ? `${stay}.` : `${stay}, but no node sends any there now.`;
 }

@@ -21,6 +21,7 @@ const WITHOUT_TURN = [
   'cli/core/restore-moment',
   'clients/patroni',
   'released/core/released',
+  'node/recovery-point',
   'run/test-run',
   'runbooks/runbooks',
   'agent/pause',

@@ -161,13 +161,18 @@ describe.skipIf(obstacle !== null)(`clusters on hosts (skipped: ${obstacle})`, {
     };
     const onAll = (script: string) => Promise.all(first.map((host) => host.root(script)));
     const tested = async () => (await succeeded(client, (await client.backups.test(copy)).operationId)).outcome;
-    await onAll('install -d -o synod /mnt/share');
     const store = { kind: 'folder', path: '/mnt/share' } as const;
-    await succeeded(client, (await client.backups.configure({ ...copy, store, why: null })).operationId);
-    expect(await tested()).toContain('own disk');
-    await onAll('mount -t tmpfs share /mnt/share');
-    expect(await tested()).not.toContain('own disk');
-    expect((await onAll('ls /mnt/share')).join()).toContain('.backup.json');
+    const { outcome } = await succeeded(
+      client,
+      (await client.backups.configure({ ...copy, store, why: null })).operationId,
+    );
+    expect(outcome).toContain('Warning: /mnt/share cannot be read on');
+    // The sender's sandbox must let it give the group to what it creates.
+    await onAll('groupadd -g 4000 backups && usermod -aG backups synod');
+    await onAll('mkdir /mnt/share && mount -t tmpfs -o gid=4000,mode=770 share /mnt/share');
+    await expect(tested()).rejects.toThrow('not shared');
+    const files = await onAll("find /mnt/share -name '*.backup' -printf '%m %g\\n'");
+    expect(new Set(files.join('\n').match(/.+/g))).toEqual(new Set(['640 backups']));
   });
 
   it('have rules in the kernel that refuse the clients of one host at one cluster', async () => {

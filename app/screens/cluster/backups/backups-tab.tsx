@@ -24,8 +24,8 @@ export function BackupsTab({ cluster }: { cluster: ClusterView }) {
   return (
     <div className="grid gap-3.5 min-[1700px]:grid-cols-[minmax(0,1fr)_560px]">
       <div className="grid content-start gap-3.5">
-        <ScheduledCard cluster={cluster} />
         <PeriodsCard cluster={cluster} />
+        <ScheduledCard cluster={cluster} />
         <BackupList cluster={cluster} />
       </div>
       <div className="grid grid-cols-[repeat(auto-fit,minmax(420px,1fr))] gap-3.5">

@@ -14,6 +14,7 @@ import { useEngineReached } from '../../../state/connection.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { Unknown } from '../../../ui/figures.tsx';
+import { Prose } from '../../../ui/prose.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { formatCount, formatMoment } from '../../../words/format.ts';
 import { useScheduled } from './use-backups.ts';
@@ -23,10 +24,9 @@ export function PeriodsCard({ cluster }: { cluster: ClusterView }) {
   const { data: { periods = [], gaps = [], unknown = [] } = {}, isSuccess } = useScheduled(cluster);
   const isCurrent = useEngineReached();
   return (
-    <Card title="Off the hosts" aside={isLogSent && 'the log follows the backups to their store'} testId="restorable">
-      <p className="text-dim">
-        A loss of all hosts would cost {loss.kind === 'unknown' || !isCurrent ? <Unknown /> : <Cost loss={loss} />}
-      </p>
+    <Card title="Recovery point" aside="what the backup destination alone can restore" testId="restorable">
+      <p className="text-dim">A loss of all hosts would cost {isCurrent ? <Cost loss={loss} /> : <Unknown />}</p>
+      <Problems cluster={cluster} />
       {couldSendLog(cluster) && (
         <div className="mt-2 flex items-center gap-2">
           <p className="min-w-0 flex-1 text-dim">{WITHOUT_LOG} Then any moment can be restored.</p>
@@ -36,7 +36,7 @@ export function PeriodsCard({ cluster }: { cluster: ClusterView }) {
         </div>
       )}
       {periods.length > 0 && <Periods periods={periods} gaps={gaps} />}
-      {isLogSent && isSuccess && periods.length === 0 && unknown.length === 0 && (
+      {isLogSent && loss.kind === 'everything' && isSuccess && periods.length === 0 && unknown.length === 0 && (
         <p className="mt-2 text-dim">
           No period can be restored yet. The first begins with the first backup in the store.
         </p>
@@ -47,7 +47,23 @@ export function PeriodsCard({ cluster }: { cluster: ClusterView }) {
 
 function Cost({ loss }: { loss: Loss }) {
   const text = useAtNow((now) => describeLoss(loss, now));
-  return <b className={loss.kind === 'everything' ? 'font-medium text-warn' : 'font-medium text-text'}>{text}.</b>;
+  return (
+    <b className={loss.kind === 'since' && loss.verified ? 'font-medium text-text' : 'font-medium text-warn'}>
+      {text}.
+    </b>
+  );
+}
+
+function Problems({ cluster: { backups, cautions = [] } }: { cluster: ClusterView }) {
+  const ofDirectory = cautions
+    .filter(({ kind }) => kind === 'backupFolder')
+    .map(({ cause, nextStep }) => ({ text: cause, nextStep }));
+  const reported = backups?.trouble ?? backups?.problem;
+  return (reported ? [reported] : ofDirectory).map(({ text, nextStep }) => (
+    <p key={text} className="mt-2 [overflow-wrap:anywhere]">
+      <span className="font-medium text-warn">{text}</span> <Prose text={nextStep} />
+    </p>
+  ));
 }
 
 function Periods({ periods, gaps }: Restorable) {
@@ -56,7 +72,7 @@ function Periods({ periods, gaps }: Restorable) {
       from,
       to,
       isGap: false,
-      text: `any moment: revisions ${formatCount(from.revision)} to ${formatCount(to.revision)}${generation > 1 ? `, generation ${generation}` : ''}`,
+      text: `backup and log: revisions ${formatCount(from.revision)} to ${formatCount(to.revision)}${generation > 1 ? `, generation ${generation}` : ''}`,
     })),
     ...gaps.map((gap) => ({ ...gap, isGap: true, text: `gap: ${describeGap(gap)}` })),
   ];
@@ -68,9 +84,9 @@ function Periods({ periods, gaps }: Restorable) {
         columns={{
           from: ({ from, isGap }) => formatMoment(isGap ? from.atUnixMs : firstSecondOf(from)),
           to: ({ to, isGap }) => (to === null ? 'now' : formatMoment(isGap ? firstSecondOf(to) : to.atUnixMs)),
-          'can be restored': ({ text }) => text,
+          'files at the destination': ({ text }) => text,
         }}
-        classes={{ from: 'tabular-nums', 'can be restored': 'w-full whitespace-normal' }}
+        classes={{ from: 'tabular-nums', 'files at the destination': 'w-full whitespace-normal' }}
         rowClass={({ isGap }) => isGap && 'text-warn'}
       />
     </div>

@@ -25,7 +25,6 @@ import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { TextField } from '../../../ui/field.tsx';
-import { Prose } from '../../../ui/prose.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { backupColumns } from './backup-columns.tsx';
 import { RestoreFileDialog } from './restore-dialog.tsx';
@@ -36,7 +35,7 @@ type Open = { dialog: 'store' | 'test' } | { dialog: 'verify' | 'restore' | 'sav
 
 export function ScheduledCard({ cluster }: { cluster: ClusterView }) {
   const { clusterId, backups = { settings: {} } } = cluster;
-  const { trouble, notApplied } = backups;
+  const { notApplied } = backups;
   const isOn = takesBackups(backups);
   const { data: found, error } = useScheduled(cluster);
   const [open, setOpen] = useState<Open | null>(null);
@@ -51,7 +50,7 @@ export function ScheduledCard({ cluster }: { cluster: ClusterView }) {
       <div className="flex items-center gap-2">
         <p className="min-w-0 flex-1 text-dim [overflow-wrap:anywhere]">
           {isOn ? `In effect: ${describeInEffect(backups)}.` : 'They are off.'}
-          {isOn && found?.backups.length === 0 && ' No backup was found yet.'}
+          {isOn && found?.backups.length === 0 && found.unknown.length === 0 && ' No backup was found yet.'}
         </p>
         <Button
           needsEngine
@@ -64,18 +63,6 @@ export function ScheduledCard({ cluster }: { cluster: ClusterView }) {
         {isOn && opener('Test…', { dialog: 'test' })}
       </div>
       {notApplied && <NotApplied clusterId={clusterId} what={describeSchedule(notApplied)} />}
-      {cluster.cautions
-        ?.filter(({ kind }) => kind === 'backupFolder')
-        .map(({ cause, nextStep }) => (
-          <p key={cause} className="mt-2 [overflow-wrap:anywhere]">
-            <span className="font-medium text-warn">{cause}</span> <Prose text={nextStep} />
-          </p>
-        ))}
-      {trouble && (
-        <p className="mt-2 [overflow-wrap:anywhere]">
-          <span className="font-medium text-warn">{trouble.text}</span> <Prose text={trouble.nextStep} />
-        </p>
-      )}
       {cluster.backups?.warning && <p className="mt-2 text-warn [overflow-wrap:anywhere]">{cluster.backups.warning}</p>}
       <FailureNote failure={error} />
       {found === undefined && error === null && <Busy>Asking the hosts…</Busy>}
@@ -114,7 +101,10 @@ export function ScheduledCard({ cluster }: { cluster: ClusterView }) {
           order={{ clusterId }}
           run={(order) => calls.backups.test.call(order)}
         >
-          <p>A node takes a scheduled backup now, sends it to the store if there is one, and reads it back.</p>
+          <p>
+            A node takes a scheduled backup now, sends it to the store if there is one, and reads it back. Then every
+            other node checks that it can read the store too.
+          </p>
         </ChangeDialog>
       )}
     </Card>

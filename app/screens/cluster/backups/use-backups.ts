@@ -22,7 +22,12 @@ export function useScheduled({ clusterId, backups }: ClusterView) {
       return SCHEDULED_AGAIN_MS + MORE_FOR_EACH_DAY_MS * Math.floor(loggedMs / DAY_MS);
     },
   });
-  return useQuery(perOccasion(`${backups?.lastAtUnixMs} ${describeBackupSettings(backups?.settings ?? {})}`, options));
+  return useQuery(
+    perOccasion(
+      `${backups?.lastAtUnixMs} ${backups?.loss?.kind} ${describeBackupSettings(backups?.settings ?? {})}`,
+      options,
+    ),
+  );
 }
 
 /** The backups that this console has taken of a cluster, newest first. Asks again when another one has ended. */

@@ -73,7 +73,7 @@ export function testBackup({ store, operations, nodes }: LiveContext, clusterId:
             kind: 'backupFailed',
             host,
             message: answer.reason,
-            nextStep: 'Remove the cause or correct the settings of the backups, then test again.',
+            nextStep: answer.nextStep ?? 'Remove the cause or correct the settings of the backups, then test again.',
             ...adviceFor(answer.lack, name),
           });
         const { note } = answer;
@@ -82,6 +82,9 @@ export function testBackup({ store, operations, nodes }: LiveContext, clusterId:
         outcome = `${note.name} was taken by ${note.nodeName} up to revision ${note.revision}${sent} and read back: ${formatBytes(note.snapshotBytes)}.`;
         if (answer.isOnOwnDisk && where?.kind === 'folder')
           outcome += ` Warning: ${sayOwnDisk(where.path, host ?? note.nodeName)} ${MOUNT_IT}`;
+        else if (answer.verifiedBy !== undefined) outcome += ` ${answer.verifiedBy} has verified it from its own host.`;
+        else if (where !== undefined)
+          outcome += ' It is unverified, because no second host has confirmed the destination.';
         if (answer.warning !== undefined) outcome += ` Warning: ${answer.warning}`;
         return { state: 'succeeded', detail: `from ${note.nodeName}` };
       }

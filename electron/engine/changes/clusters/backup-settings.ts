@@ -8,10 +8,14 @@ import {
   S3_TOKEN_SECRET,
 } from '../../../../cluster-node/contract/backups.ts';
 import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import { listed } from '../../../../cluster-node/contract/wording.ts';
 import { type BackupChange, describeBackupSettings } from '../../../contract/scheduled-backups.ts';
+import type { LiveContext } from '../../monitoring/live/context.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { encrypterFor } from '../backup/age.ts';
+import { folderOnHost } from '../backup/places.ts';
+import { listEach } from '../backup/scheduled.ts';
 import { type DutiesFacts, observeDuties, planDuties, type WantedDuties } from '../install/cluster/duties.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
 import { HIDDEN_FOLDERS } from '../install/plan/unit.ts';
@@ -24,6 +28,8 @@ function badInput(message: string, nextStep: string): FailureError {
 interface Facts extends DutiesFacts {
   /** This console's. */
   readonly releaseVersion: string;
+  /** Sentences on the hosts that cannot read the new directory. */
+  readonly warnings?: readonly string[];
 }
 
 /** Planning it throws FailureError `badInput`, `s3LoginNeeded`, and the errors of `observeDuties`. */
@@ -31,7 +37,13 @@ export const backupSettings: Change<BackupChange & { clusterId: string }, Facts,
   name: 'backupSettings',
   async observe(parts, order) {
     await checkBackupChange(parts.store.cluster(order.clusterId), order);
-    return { ...(await observeDuties(parts, order.clusterId)), releaseVersion: parts.resources.nodeBundleVersion };
+    const warnings =
+      order.store?.kind === 'folder' ? await checkDirectory(parts, order.clusterId, order.store.path) : [];
+    return {
+      warnings,
+      ...(await observeDuties(parts, order.clusterId)),
+      releaseVersion: parts.resources.nodeBundleVersion,
+    };
   },
   plan(order, facts) {
     const { clusterId: _, ...wanted } = order;
@@ -47,6 +59,7 @@ export const backupSettings: Change<BackupChange & { clusterId: string }, Facts,
       outcome: ({ duties: { backups = {} } }) =>
         [
           `Backups of ${name} are ${describeBackupSettings(backups)}.`,
+          ...(facts.warnings ?? []),
           ...(left !== undefined && left !== (backups.store && locationOf(backups.store))
             ? [`What was sent to ${left} stays there, and is no longer listed or deleted.`]
             : []),
@@ -58,6 +71,28 @@ export const backupSettings: Change<BackupChange & { clusterId: string }, Facts,
     });
   },
 };
+
+/** It only warns, because the directory may be created or mounted afterwards. */
+async function checkDirectory(parts: LiveContext, clusterId: string, path: string): Promise<string[]> {
+  const { place } = parts.store.cluster(clusterId);
+  const hosts = parts.store.listMembers(clusterId).map(({ hostId }) => parts.hosts.get(hostId));
+  const listings = await listEach(
+    hosts.map((host) => folderOnHost(parts, { kind: 'folder', host, path, place })),
+    clusterId,
+  );
+  const failed = Map.groupBy(
+    listings.filter(({ reason }) => reason !== null),
+    ({ reason }) => reason,
+  );
+  if (failed.size === 0) return [];
+  return [
+    ...[...failed].map(
+      ([reason, same]) =>
+        `Warning: ${path} cannot be read on ${listed(same.flatMap((one) => one.place.host ?? []))}: ${reason}.`,
+    ),
+    "Make the directory available to the nodes' user on every host, then test the backups.",
+  ];
+}
 
 /** Throws FailureError `badInput`. */
 export async function checkBackupChange({ place }: Pick<StoredCluster, 'place'>, { recipients, store }: BackupChange) {

@@ -72,8 +72,29 @@ it('says what a loss of all hosts would cost, and what it does not know', () => 
   expect(costOf(statusOf(hourly, logged(1, 1300), logged(2, null)))).toContain('has no backup');
   for (const reports of [[], [{}], [asWanted], [{ ...sent, handling: handlingOf() }]])
     expect(costOf(statusOf(hourly, ...reports))).toContain('unknown');
-  expect(costOf(statusOf(hourly, sent))).toBe('1,200 revisions, written in the last 1 h');
-  expect(costOf(statusOf(hourly, logged(1, 1000), logged(2, 1299)))).toBe('1 revision, written in the last 20 s');
-  expect(costOf(statusOf(hourly, logged(1, 1300)))).toBe('no change of a key');
-  expect(costOf(statusOf(hourly, logged(1, 1300)), false)).toBe('the writes of the last 20 s');
+  expect(costOf(statusOf(hourly, sent))).toContain(
+    'an unverified amount (at least 1,200 revisions, written in the last 1 h)',
+  );
+  expect(costOf(statusOf(hourly, logged(1, 1000), logged(2, 1299)))).toContain(
+    '(at least 1 revision, written in the last 20 s)',
+  );
+  expect(costOf(statusOf(hourly, logged(1, 1300)))).toMatch(/^an unverified amount .*0\.5\.0/);
+
+  const chain = { end: { revision: 1300, untilUnixMs: HOUR_MS - 20_000 } };
+  const reading = { chain, by: 'node-2', isSecondHost: true, atUnixMs: HOUR_MS - 12_000, version: 5 };
+  const checked = (found = {}) => ({
+    ...logged(1, 1300),
+    verification: { reading, doubtedVersion: 0, problem: null, ...found },
+  });
+  const byWriter = checked({ reading: { ...reading, isSecondHost: false } });
+  expect(costOf(statusOf(hourly, checked(), checked()))).toBe('no change of a key (verified by node-2 12 s ago)');
+  expect(costOf(statusOf(hourly, checked(), checked()), false)).toMatch(/^the writes of the last 20 s /);
+  expect(costOf(statusOf(hourly, byWriter))).toMatch(/^an unverified amount .*with one node/);
+  expect(costOf(statusOf(hourly, byWriter, byWriter))).toContain('not been verified yet');
+  expect(costOf(statusOf(hourly, checked(), checked({ doubtedVersion: 6, problem: { kind: 'broken' } })))).toContain(
+    'has failed',
+  );
+  expect(costOf(statusOf(hourly, checked(), checked({ problem: { kind: 'ownDisk' } })))).toContain('own disk');
+  const newKeys = { ...hourly, duties: { ...hourly.duties, revision: 2 } };
+  expect(costOf(statusOf(newKeys, checked(), checked()))).toContain('not been verified yet');
 });

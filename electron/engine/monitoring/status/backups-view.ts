@@ -1,6 +1,12 @@
 /** What the nodes report of a cluster's scheduled backups, and what becomes of those. Pure. */
-import { backupTroubleIn, handlingOf, locationOf } from '../../../../cluster-node/contract/backups.ts';
+import {
+  type BackupReport,
+  backupTroubleIn,
+  handlingOf,
+  locationOf,
+} from '../../../../cluster-node/contract/backups.ts';
 import type { NodeSample } from '../../../../cluster-node/contract/sample.ts';
+import { bestReading } from '../../../../cluster-node/contract/verification.ts';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { Caution } from '../../../contract/diagnoses.ts';
 import {
@@ -15,14 +21,16 @@ import type { MemberStatus } from './member-status.ts';
 import type { ClusterDesired } from './observed-cluster.ts';
 
 export function backupsViewOf(status: ClusterStatus): BackupsView {
-  const sender = senderToOwnDisk(status);
+  const owner = memberWithOwnDisk(status);
+  const [problem] = verificationsOf(status).flatMap(({ problem: one }) => (one && one.kind !== 'ownDisk' ? one : []));
   return {
     settings: status.cluster.duties?.backups ?? {},
     ...lastBackupOf(status),
     ...schedulesOf(status),
-    loss: sender ? { kind: 'everything', cause: 'ownDisk' } : lossOf(status),
+    loss: owner ? { kind: 'everything', cause: 'ownDisk' } : lossOf(status),
     ...(status.members.some(({ sample }) => sample?.backups?.log) && { isLogSent: true }),
-    ...(sender && { ownDiskOfHost: hostOf(status, sender) }),
+    ...(problem && { problem: { text: problem.text, nextStep: problem.nextStep } }),
+    ...(owner && { ownDiskOfHost: hostOf(status, owner) }),
   };
 }
 
@@ -37,19 +45,48 @@ function lastBackupOf({ members }: ClusterStatus): Pick<BackupsView, 'lastAtUnix
   return { lastAtUnixMs, trouble, ...(pruned?.warning && { warning: pruned.warning }) };
 }
 
+/** A node with earlier duties may report on another destination or other keys. */
+function verificationOf({ cluster }: ClusterStatus, { sample }: MemberStatus) {
+  return (sample?.dutiesRevision ?? 0) >= (cluster.duties?.revision ?? 0) ? sample?.backups?.verification : undefined;
+}
+
+function verificationsOf(status: ClusterStatus) {
+  return status.members.flatMap((member) => verificationOf(status, member) ?? []);
+}
+
+function lossSince({ members, leader }: ClusterStatus, sinceUnixMs: number, archived: number | undefined) {
+  // Another node may be behind.
+  const now = members.find(({ memberSlot }) => memberSlot === leader?.memberSlot)?.sample?.revision;
+  const revisions = now === undefined || archived === undefined ? null : Math.max(0, now - archived);
+  return { kind: 'since', sinceUnixMs, revisions } as const;
+}
+
 function lossOf(status: ClusterStatus): Loss {
-  const { cluster, members, leader } = status;
+  const { cluster, members } = status;
   const store = cluster.duties?.backups?.store;
   if (store === undefined) return { kind: 'everything', cause: 'noStore' };
   const reports = members
     .flatMap(({ sample }) => sample?.backups ?? [])
     .filter(({ handling }) => handling?.location === locationOf(store));
-  const since = (sinceUnixMs: number, stored: number | undefined): Loss => {
-    // Another node may be behind.
-    const now = members.find(({ memberSlot }) => memberSlot === leader?.memberSlot)?.sample?.revision;
-    const revisions = now === undefined || stored === undefined ? null : Math.max(0, now - stored);
-    return { kind: 'since', sinceUnixMs, revisions };
-  };
+  const claimed = lossClaimedBySenders(status, reports);
+  if (reports.length === 0 || reports.some(({ verification }) => verification === undefined)) return claimed;
+  const verifications = verificationsOf(status);
+  const reading = bestReading(verifications);
+  if (reading !== null && (reading.isSecondHost || members.length === 1)) {
+    const { chain, by, atUnixMs, isSecondHost } = reading;
+    const loss = lossSince(status, chain.end.untilUnixMs, chain.end.revision);
+    return isSecondHost ? { ...loss, verified: { by, atUnixMs } } : { ...loss, unverified: 'singleNode' };
+  }
+  if (verifications.some(({ problem }) => problem !== null)) return { kind: 'unknown', cause: 'verificationFailed' };
+  return claimed.kind === 'everything' ? claimed : { kind: 'unknown', cause: 'notVerifiedYet' };
+}
+
+/** This is all that nodes before 0.5.0 report. */
+function lossClaimedBySenders(status: ClusterStatus, reports: readonly BackupReport[]): Loss {
+  const since = (sinceUnixMs: number, archived: number | undefined): Loss => ({
+    ...lossSince(status, sinceUnixMs, archived),
+    unverified: 'earlierRelease',
+  });
   const [{ restorable } = {}] = reports.flatMap(({ log }) => log ?? []).sort((a, b) => b.version - a.version);
   if (restorable) return since(restorable.untilUnixMs, restorable.revision);
   const [sent] = reports.flatMap((report) => report.sent ?? []).sort((a, b) => b.atUnixMs - a.atUnixMs);
@@ -80,15 +117,18 @@ function schedulesOf({ cluster, members }: ClusterStatus): Pick<BackupsView, 'in
   return { inEffect, ...(inEffect.some((one) => keyOf(one) !== keyOf(wanted)) && { notApplied: wanted }) };
 }
 
-/** Only the nodes that know of the newest backup count. */
-function senderToOwnDisk(status: ClusterStatus): MemberStatus | undefined {
+/** The sender of the newest backup, or a node that has checked the destination. */
+function memberWithOwnDisk(status: ClusterStatus): MemberStatus | undefined {
   const { cluster, members } = status;
   if (cluster.duties?.backups?.store?.kind !== 'folder') return undefined;
   const { lastAtUnixMs } = lastBackupOf(status);
   const reports = members
     .flatMap(({ sample }) => sample?.backups ?? [])
     .filter((one) => one.lastAtUnixMs === lastAtUnixMs);
-  return members.find(({ memberSlot }) => reports.some(({ ownDiskOf }) => ownDiskOf === memberSlot));
+  return (
+    members.find(({ memberSlot }) => reports.some(({ ownDiskOf }) => ownDiskOf === memberSlot)) ??
+    members.find((member) => verificationOf(status, member)?.problem?.kind === 'ownDisk')
+  );
 }
 
 export function backupCautions(status: ClusterStatus): Caution[] {
@@ -96,12 +136,12 @@ export function backupCautions(status: ClusterStatus): Caution[] {
   const store = cluster.duties?.backups?.store;
   if (store?.kind !== 'folder' || cluster.lifecycle === 'destroying') return [];
   const cautions: Caution[] = [];
-  const sender = senderToOwnDisk(status);
-  if (sender)
+  const owner = memberWithOwnDisk(status);
+  if (owner)
     cautions.push({
       kind: 'backupFolder',
-      nodeIds: [sender.nodeId],
-      cause: sayOwnDisk(store.path, hostOf(status, sender)),
+      nodeIds: [owner.nodeId],
+      cause: sayOwnDisk(store.path, hostOf(status, owner)),
       nextStep: MOUNT_IT,
     });
   const earlier = members.filter(({ sample }) => sample?.backups && sample.backups.everyMs === undefined);

@@ -201,7 +201,8 @@ export class Wiring {
         if ('maintenance' in call) this.turns.hear(from, call.maintenance);
         else if ('leaseAges' in call) this.port.leases.clock.hear(call.leaseAges);
         else if ('unixMs' in call) this.port.stamper.hear(from, call.unixMs);
-        else if (!('id' in call || 'log' in call || 'shipping' in call)) this.placement.onCall(from, call);
+        else if (!('id' in call || 'log' in call || 'shipping' in call || 'verification' in call))
+          this.placement.onCall(from, call);
       },
     });
   }

@@ -163,7 +163,12 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
       const stored = await withConsole(light, folder, async (call) => {
         for (const line of WRITES) await call(line);
         writeFileSync(join(folder, 'written.yaml'), filledIn('{text}', await call('cluster file shop')));
-        return readAll(call);
+        const results = await readAll(call);
+        // The nodes go on adding backups and segments.
+        const listing = `backup list --from ${folder}`;
+        const { backups } = results[listing] as { backups: object[] };
+        expect(backups).not.toEqual([]);
+        return { ...results, [listing]: { backups: expect.arrayContaining(backups) as unknown, unknown: [] } };
       });
 
       await withConsole(lightCommand, folder, async (call) => {

@@ -34,6 +34,8 @@ export function backupSender(nodeId: string, node: NodePlace, digest: (text: str
       ['ReadOnlyPaths', state],
       ['RestrictAddressFamilies', 'AF_UNIX'],
       ...hardening(''),
+      // To give files the group of a shared directory. Without capabilities, that must be one of the user's own groups.
+      ['SystemCallFilter', 'fchown'],
     ],
   });
 }

@@ -1,0 +1,85 @@
+/** How the nodes verify the recovery point: the latest point that the backup destination alone can restore. */
+import * as z from 'zod';
+import { pointSchema } from './shipping.ts';
+
+/** Identifies a set of encryption keys. */
+export const keyIdSchema = z.string().regex(/^(none|[0-9a-f]{12})$/);
+
+/** A backup, and the unbroken run of archived segments after it. */
+export const chainSchema = z.object({
+  backup: z.string(),
+  end: pointSchema,
+  /** The member slot of the node that wrote the last file. */
+  lastWriter: z.number().int(),
+});
+export type Chain = z.infer<typeof chainSchema>;
+
+/** What one host finds at the destination. */
+export const chainCheckSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('intact'), chain: chainSchema }),
+  z.object({ kind: z.literal('empty') }),
+  /** `outdated`: a file is from an earlier release, key or generation. A backup after `backupAtUnixMs` repairs both. */
+  z.object({ kind: z.enum(['broken', 'outdated']), reason: z.string(), backupAtUnixMs: z.number() }),
+]);
+export type ChainCheck = z.infer<typeof chainCheckSchema>;
+
+/** A time of day that is raised above every version that the node has heard, so it orders events despite clock skew. */
+const version = z.number();
+
+const readingSchema = z.object({
+  chain: chainSchema,
+  /** The name of the node that has read the chain. */
+  by: z.string(),
+  /** Another node wrote the last file, so the destination is shared. */
+  isSecondHost: z.boolean(),
+  atUnixMs: z.number(),
+  version,
+});
+export type Reading = z.infer<typeof readingSchema>;
+
+const problemSchema = z.object({
+  kind: z.enum(['unreadable', 'notShared', 'ownDisk', 'broken', 'outdated']).catch('broken'),
+  text: z.string(),
+  nextStep: z.string(),
+});
+export type VerificationProblem = z.infer<typeof problemSchema>;
+
+/** The knowledge that all nodes share. Each field merges by keeping the later value. */
+const factsSchema = z.object({
+  /** The furthest point that a node has sent to the destination. */
+  written: z.object({ point: pointSchema, by: z.string(), version }).nullable(),
+  reading: readingSchema.nullable(),
+  /** A node has found a new problem, so earlier readings no longer count. */
+  doubtedVersion: version,
+  /** An operator has asked every node to check. */
+  requestedVersion: version,
+  backupWantedAfterUnixMs: z.number(),
+});
+export type VerificationFacts = z.infer<typeof factsSchema>;
+
+export const verifierStateSchema = z.object({
+  /** The destination and keys that the other fields are about. */
+  target: z.string(),
+  facts: factsSchema,
+  name: z.string(),
+  leads: z.boolean(),
+  /** When its last check began, and what was wrong. */
+  checkedVersion: version,
+  problem: problemSchema.nullable(),
+});
+export type VerifierState = z.infer<typeof verifierStateSchema>;
+
+export const verificationReportSchema = z.object({
+  reading: readingSchema.nullable(),
+  doubtedVersion: version,
+  /** What this node has found. Once it `isLasting`, it opens an incident and sends an alert. */
+  problem: problemSchema.extend({ isLasting: z.boolean() }).nullable(),
+});
+export type VerificationReport = z.infer<typeof verificationReportSchema>;
+
+/** The best reading that no later problem has put in doubt: that of a second host if there is one, and then the newest. */
+export function bestReading(known: readonly Pick<VerificationReport, 'reading' | 'doubtedVersion'>[]): Reading | null {
+  const doubted = Math.max(...known.map(({ doubtedVersion }) => doubtedVersion));
+  const readings = known.flatMap(({ reading }) => (reading !== null && reading.version > doubted ? reading : []));
+  return readings.sort((a, b) => Number(b.isSecondHost) - Number(a.isSecondHost) || b.version - a.version)[0] ?? null;
+}
