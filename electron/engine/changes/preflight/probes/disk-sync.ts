@@ -10,22 +10,25 @@ const WARM_UP = 5;
 
 /**
  * A script for `sh -s`. `folder` must exist. The script writes a file of 400 KiB there and always removes it. It
- * stops after 10 s.
+ * stops after 10 s. It opens the file only once, because it may run as root in the folder of a user who could replace
+ * the file with a link.
  */
 export function diskSyncScript(folder: string): string {
   return `
 LC_ALL=C; export LC_ALL
 cd ${shellQuote(folder)} || exit 1
 umask 077
-file=$(mktemp .synod-check-XXXXXXXX) || exit 1
-trap 'rm -f "$file"' EXIT
+file=$(mktemp -u .synod-check-XXXXXXXX) || exit 1
+trap 'exec 3>&-; rm -f "$file"' EXIT
 trap 'exit 1' HUP INT TERM
-dd if=/dev/zero of="$file" bs=4096 count=${SYNC_WRITES} conv=fsync 2>/dev/null || exit 1
+set -C
+command exec 3>"$file" || exit 1
+dd if=/dev/zero of=/dev/fd/3 bs=4096 count=${SYNC_WRITES} conv=fsync 2>/dev/null || exit 1
 exec 2>&1
 ends=$(($(date +%s) + 10))
 at=0
 while [ $at -lt ${SYNC_WRITES} ]; do
-  dd if=/dev/zero of="$file" bs=4096 count=1 seek=$at conv=notrunc,fdatasync
+  dd if=/dev/zero of=/dev/fd/3 bs=4096 count=1 seek=$at conv=notrunc,fdatasync
   at=$((at + 1))
   [ $((at % 10)) -ne 0 ] || [ "$(date +%s)" -lt $ends ] || break
 done
