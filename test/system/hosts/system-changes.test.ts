@@ -1,6 +1,7 @@
 /**
  * On real hosts with systemd, where files are root's and nodes run as another user: a new authority, a move to another disk,
- * a restored cluster beside the first, faults in the kernel that outlive their console, and a host that loses its power.
+ * a restored cluster beside the first, a restore in place, faults in the kernel that outlive their console, and a host
+ * that loses its power.
  */
 import { readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -144,6 +145,27 @@ describe.skipIf(obstacle !== null)(`clusters on hosts (skipped: ${obstacle})`, {
     expect(config).not.toContain('seed');
     await nothingToDo(id);
     for (const host of first) expect(await host.root('find /var/lib/synod /srv/data -name "seed*"')).toBe('');
+  });
+
+  it('are restored in place, and go back to data that an earlier release has set aside as root', async () => {
+    const { fleet, restores } = under.client;
+    const id = (await fleet.get()).clusters.find(({ name }) => name === 'copy')?.clusterId ?? '';
+    const order = { clusterId: id, confirmName: 'copy', why: null };
+    const onBoth = async (script: string) =>
+      (await Promise.all([1, 2].map((at) => lab.host(at).root(script)))).join('');
+    const client = await clientOf(id);
+    await client.put('k', 'later');
+    client.close();
+    await succeeded(under.client, (await restores.run({ ...order, source: { kind: 'backup', path } })).operationId);
+    for (const at of [0, 1]) expect((await valueOf(id, at))?.[0]).toBe('kept');
+    expect(await onBoth('find /var/lib/synod/n-* ! -user synod')).toBe('');
+    await onBoth('cd /var/lib/synod/*/data/generation-1 && chown root:root . superseded');
+    const source = { kind: 'setAside', generation: null } as const;
+    await succeeded(under.client, (await restores.run({ ...order, source })).operationId);
+    for (const at of [0, 1]) expect((await valueOf(id, at))?.[0]).toBe('later');
+    await succeeded(under.client, (await restores.deleteSetAside(order)).operationId);
+    expect(await onBoth('find /var/lib/synod -name "generation-*"')).toBe('');
+    await nothingToDo(id);
   });
 
   it('are hidden from the node of the other cluster', async () => {

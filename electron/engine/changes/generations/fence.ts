@@ -11,6 +11,7 @@ import {
   setAsideIn,
 } from '../../../../cluster-node/contract/host-layout.ts';
 import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
+import { asNodeUser } from '../../hosts/port/as-node-user.ts';
 import type { HostPort } from '../../hosts/port/host-port.ts';
 import { noOutput, type Script } from '../../hosts/port/script.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
@@ -18,9 +19,10 @@ import { limitMs } from '../../state/failures/limits.ts';
 import type { NodeOnHost, Reading } from '../data-folders/read-folder.ts';
 import type { LockFence } from '../install/host/lock-fence.ts';
 import { scriptFailure } from '../install/host/script-failure.ts';
-import { hostScript, stepScript, stopLines } from '../install/host/step-script.ts';
+import { hostScript, refuseLink, stepScript, stopLines } from '../install/host/step-script.ts';
 import { seedPath } from '../install/plan/desired.ts';
 import type { HostStep } from '../install/plan/host-plan.ts';
+import { parentOf } from '../install/plan/observed-host.ts';
 
 interface Node {
   readonly place: HostPlace;
@@ -77,10 +79,14 @@ export function fenceScript({ node, generationId, fence, onlyBelow }: FenceInput
     guard,
     writeNote(node, generationId),
     stopLines(place.name, paths),
-    hideSuperblock(node),
+    inFoldersOf(node, [hideSuperblock(node)]),
     `echo ${FENCED}`,
   ];
   return hostScript(lines, { place: place.name, fence });
+}
+
+function inFoldersOf({ place, member, dataDir }: Node, lines: readonly string[]): string {
+  return asNodeUser(place.name, [place.node(member.nodeId).stateDir, parentOf(dataDir)], lines.join('\n'));
 }
 
 interface StopInput {
@@ -101,7 +107,7 @@ export const stopGeneration: Script<StopInput> = {
     const { place, member } = node;
     const paths = place.node(member.nodeId);
     const at = { place: place.name, runDir: paths.runDir, fence };
-    const note = votedIn === undefined ? '' : hostScript([noteLostData(node, votedIn)], at);
+    const note = votedIn === undefined ? '' : hostScript([inFoldersOf(node, [noteLostData(node, votedIn)])], at);
     const configure = steps === null ? hostScript([`rm -f -- ${shellQuote(paths.config)}`], at) : stepScript(steps, at);
     return `${note}${configure}${hostScript([stopLines(place.name, paths)], at)}`;
   },
@@ -121,21 +127,23 @@ function noteLostData({ place, member, dataDir }: Node, votedIn: NonNullable<Sto
   const birth = shellQuote(birthOf(place.node(member.nodeId), votedIn.number));
   const text = shellQuote(lostBirth(member.nodeId, votedIn.startedAtUnixMs));
   return `data=${shellQuote(dataDir)}
-for kept in ${birth} "$data/${FORMER_SUPERBLOCK}" "$data"/${SET_ASIDE_PREFIX}*/log; do [ ! -e "$kept" ] || return 0; done
+for kept in ${birth} "$data/${FORMER_SUPERBLOCK}" "$data"/${SET_ASIDE_PREFIX}*/log; do [ ! -e "$kept" ] || exit 0; done
 (umask 022; set -C; printf %s ${text} > ${birth})
 sync ${birth} "$(dirname ${birth})"`;
 }
 
 /** A full disk may lack the note. The missing superblock is then the only fence. */
-function writeNote({ dataDir }: Node, generationId: string): string {
+function writeNote(node: Node, generationId: string): string {
+  const { dataDir } = node;
   const note = shellQuote(`${dataDir}/${SUPERSEDED_FILE}`);
-  return `(umask 022; set -C; rm -f -- ${note}; echo ${shellQuote(generationId)} > ${note} && sync ${note} ${shellQuote(dataDir)}) 2>/dev/null || true`;
+  const write = `umask 022; set -C; rm -f -- ${note}; echo ${shellQuote(generationId)} > ${note} && sync ${note} ${shellQuote(dataDir)}`;
+  return `${inFoldersOf(node, [write])} 2>/dev/null || true`;
 }
 
 function hideSuperblock({ dataDir }: Node): string {
   return `data=${shellQuote(dataDir)}
 if [ -f "$data/superblock" ]; then
-  mv -f -- "$data/superblock" "$data/${FORMER_SUPERBLOCK}"
+  mv -fT -- "$data/superblock" "$data/${FORMER_SUPERBLOCK}"
   sync "$data"
 fi`;
 }
@@ -163,15 +171,17 @@ export function takeBackScript({
   const ofGeneration = [birthOf(place.node(member.nodeId), generation.number), seedPath(place, member.nodeId)];
   const lines = [
     `data=${shellQuote(dataDir)}; id=${shellQuote(generationId)}`,
-    '[ -d "$data" ] || return 0',
+    '[ -d "$data" ] || exit 0',
     findSetAside(node, generation),
+    refuseLink('$aside'),
+    refuseLink('$aside.part'),
     deleteGeneration,
     `rm -f -- ${ofGeneration.map(shellQuote).join(' ')}`,
     putBack,
     staysFenced ? hideSuperblock(node) : unfence,
     'sync "$data"',
   ];
-  return hostScript(lines, { place: place.name, fence });
+  return hostScript([inFoldersOf(node, lines)], { place: place.name, fence });
 }
 
 /** The note of the fence went with the data that was set aside. */

@@ -90,7 +90,7 @@ export async function asOnHost({ parts, cluster, run }: ClusterWork, member: Sto
 function foldersOf(place: HostPlace, member: StoredMember, { from, to }: Move['moving']): MoveFolders {
   const folderOf = (dataFolder: string | null) => dataDirOf({ place, member, dataFolder });
   const { config } = place.node(member.nodeId);
-  return { old: folderOf(from), new: folderOf(to), config, isBegun: member.moving !== null };
+  return { place: place.name, old: folderOf(from), new: folderOf(to), config, isBegun: member.moving !== null };
 }
 
 /** As the store has the member now. */

@@ -20,6 +20,7 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
   let root = '';
   const at = (...names: string[]) => join(root, ...names);
   const folders = (isBegun = false) => ({
+    place: 'home' as const,
     old: at('node/data'),
     new: at('disk/synod/n-1/data'),
     config: at('node/config.json'),
@@ -40,7 +41,7 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
     expect(run(copyScript(folders()))).toMatch(/1 files, equal/);
     expect(segment(folders().new)).toBe('votes');
     expect(existsSync(folders().old)).toBe(false);
-    run(deleteScript(folders().old, { isChosen: false }));
+    run(deleteScript(folders(), { isChosen: false }));
     expect(existsSync(`${folders().old}.moved`)).toBe(false);
     expect(existsSync(at('node'))).toBe(true);
   });
@@ -53,7 +54,7 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
     run(copyScript(folders(true)));
     expect(segment(folders().new)).toBe('votes');
     expect(segment(`${folders().old}.moved`)).toBe('votes');
-    run(deleteScript(folders().old, { isChosen: false }));
+    run(deleteScript(folders(), { isChosen: false }));
     expect(existsSync(folders().old)).toBe(false);
   });
 
@@ -104,9 +105,7 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
 
   it('syncs the deletion of the old copy', () => {
     run(copyScript(folders()));
-    const said = run(
-      `sync() { echo "synced $2 with [$(ls "$2")]"; }\n${deleteScript(folders().old, { isChosen: true })}`,
-    );
+    const said = run(`sync() { echo "synced $2 with [$(ls "$2")]"; }\n${deleteScript(folders(), { isChosen: true })}`);
     expect(said).toContain(`synced ${at('node')} with []`);
   });
 

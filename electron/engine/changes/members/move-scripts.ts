@@ -8,17 +8,22 @@
  * Once the node's configuration names the new folder, that one has the latest votes, whatever any record says.
  */
 
+import { type PlaceName, SYSTEM_USER } from '../../../../cluster-node/contract/host-layout.ts';
+import { NODE_USER_FUNCTIONS } from '../../../../cluster-node/contract/node-user.ts';
+import { asNodeUser } from '../../hosts/port/as-node-user.ts';
 import { noOutput, type ReadingScript, type Script } from '../../hosts/port/script.ts';
 import { diskFunction } from '../../hosts/registry/disk.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
 import { limitMs } from '../../state/failures/limits.ts';
 import { fenceLines, type LockFence } from '../install/host/lock-fence.ts';
+import { parentOf } from '../install/plan/observed-host.ts';
 
 /** Additional exit codes of the scripts. */
 export const NO_ROOM = 81;
 export const THERE_IS_SOMETHING = 82;
 
 export interface MoveFolders {
+  readonly place: PlaceName;
   readonly old: string;
   readonly new: string;
   /** The node's configuration file. */
@@ -68,7 +73,7 @@ export const removeEmptyFolders: Script<readonly string[]> = {
 
 function scriptOf(action: MoveAction, folders: MoveFolders): string {
   if (action.kind === 'copy') return copyScript(folders);
-  return action.kind === 'undo' ? undoScript(folders, action) : deleteScript(folders.old, action);
+  return action.kind === 'undo' ? undoScript(folders, action) : deleteScript(folders, action);
 }
 
 /** Prints the data folder that the node is configured for, or nothing if it has no configuration. Changes nothing. */
@@ -120,7 +125,7 @@ echo "$((need / 1024)) MiB, $((free / 1024)) MiB free"
 `;
 }
 
-const LEFTOVERS = `leftovers() { rm -f -- "$old/lock" "$old/lock-owner"; rmdir -- "$old" 2>/dev/null || true; }`;
+const LEFTOVERS = `leftovers() { [ -L "$old" ] || rm -f -- "$old/lock" "$old/lock-owner"; rmdir -- "$old" 2>/dev/null || true; }`;
 
 /**
  * Syncs only the named folders, because a plain `sync` waits for every disk of the host, even an unrelated one that
@@ -129,12 +134,34 @@ const LEFTOVERS = `leftovers() { rm -f -- "$old/lock" "$old/lock-owner"; rmdir -
 const FLUSH = `flush() { sync -- "$@" 2>/dev/null || sync; }
 flush_parents() { at=$1; while [ "$at" != "$(dirname "$at")" ]; do at=$(dirname "$at"); flush "$at"; done; }`;
 
+/** Runs `lines` as the node's user. Only the disks of `used` need to work. */
+function inFolders(folders: Omit<MoveFolders, 'isBegun'>, used: readonly ('old' | 'new')[], lines: string): string {
+  const variables = used.map((name) => `${name}=${shellQuote(folders[name])}`);
+  const parents = used.map((name) => parentOf(folders[name]));
+  return asNodeUser(folders.place, parents, [...variables, LEFTOVERS, FLUSH, lines].join('\n'));
+}
+
 /** The node must be stopped. After a failure, restores the old folder. */
 export function copyScript(folders: MoveFolders): string {
   return `${head(folders)}
-${LEFTOVERS}
 ${FLUSH}
-part="$new.part"
+${makeParents(folders)}
+${inFolders(folders, ['old', 'new'], copyLines(folders))}
+flush_parents "$new"
+echo "$(find "$new" -type f | wc -l) files, equal by SHA-256"
+`;
+}
+
+function makeParents({ place, new: wanted }: MoveFolders): string {
+  const [own, shared] = [shellQuote(parentOf(wanted)), shellQuote(parentOf(parentOf(wanted)))];
+  if (place === 'home') return `(umask 022; mkdir -p -- ${shared})\nmkdir -p -m 0711 -- ${own}`;
+  return `${NODE_USER_FUNCTIONS}
+make_folder ${shared} root:root 0755
+make_folder ${own} ${SYSTEM_USER}:${SYSTEM_USER} 0700`;
+}
+
+function copyLines(folders: MoveFolders): string {
+  return `part="$new.part"
 ${folders.isBegun ? 'rm -rf -- "$new"' : '[ ! -d "$new" ] || rmdir -- "$new" 2>/dev/null || true'}
 [ ! -e "$new" ] || { echo "$new already exists" >&2; exit ${THERE_IS_SOMETHING}; }
 back() {
@@ -143,10 +170,8 @@ back() {
   [ -e "$old" ] || [ ! -d "$old.moved" ] || mv -T -- "$old.moved" "$old"
 }
 trap '[ $? -eq 0 ] || back' EXIT
-[ "$truth" = "$old.moved" ] || mv -T -- "$old" "$old.moved"
+[ -d "$old.moved" ] || mv -T -- "$old" "$old.moved"
 flush "$(dirname "$old")"
-(umask 022; mkdir -p -- "$(dirname "$(dirname "$new")")")
-mkdir -p -m 0711 -- "$(dirname "$new")"
 rm -rf -- "$part"
 # Whole blocks, so that the log goes on being written in place.
 cp -a --sparse=never --reflink=never -- "$old.moved" "$part"
@@ -154,23 +179,19 @@ sums() { (cd "$1" && find . -type f -exec sha256sum {} + | LC_ALL=C sort -k 2); 
 if [ "$(sums "$old.moved")" != "$(sums "$part")" ]; then echo 'the copy differs from the original' >&2; exit 1; fi
 # The comparison has read from memory, so only this reports a write that the disk has lost.
 find "$part" \\( -type f -o -type d \\) -exec sync -- {} +
-mv -T -- "$part" "$new"
-flush_parents "$new"
-echo "$(find "$new" -type f | wc -l) files, equal by SHA-256"
-`;
+mv -T -- "$part" "$new"`;
 }
 
 /** Gives up a move whose copy was not complete: the old folder gets its name back. The copy goes if its disk allows. */
 export function undoScript(folders: Omit<MoveFolders, 'isBegun'>, { isChosen }: { isChosen: boolean }): string {
+  const putBack = `[ ! -d "$old" ] || leftovers
+mv -T -- "$old.moved" "$old"
+flush "$(dirname "$old")"`;
   return `${head(folders)}
-${LEFTOVERS}
-${FLUSH}
 if [ "$truth" != "$old" ]; then
-  [ ! -d "$old" ] || leftovers
-  mv -T -- "$old.moved" "$old"
-  flush "$(dirname "$old")"
+  ${inFolders(folders, ['old'], putBack)}
 fi
-[ ! -e "$old/superblock" ] || rm -rf -- "$new.part" "$new" 2>/dev/null || true
+[ ! -e "$old/superblock" ] || ${inFolders(folders, ['new'], 'rm -rf -- "$new.part" "$new"')} 2>/dev/null || true
 ${isChosen ? tidyAbove('new') : ''}
 echo "the data are in $old"
 `;
@@ -181,14 +202,13 @@ function tidyAbove(folder: 'old' | 'new'): string {
 }
 
 /** `isChosen`: also deletes parent folders that were created for the old data, if they are empty. */
-export function deleteScript(old: string, { isChosen }: { isChosen: boolean }): string {
-  return `set -eu
-old=${shellQuote(old)}
-${LEFTOVERS}
-${FLUSH}
-rm -rf -- "$old.moved"
+export function deleteScript(folders: MoveFolders, { isChosen }: { isChosen: boolean }): string {
+  const remove = `rm -rf -- "$old.moved"
 [ ! -d "$old" ] || leftovers
-[ ! -d "$(dirname "$old")" ] || flush "$(dirname "$old")"
+[ ! -d "$(dirname "$old")" ] || flush "$(dirname "$old")"`;
+  return `set -eu
+old=${shellQuote(folders.old)}
+${inFolders(folders, ['old'], remove)}
 ${isChosen ? tidyAbove('old') : ''}
 echo "$old.moved is gone"
 `;

@@ -54,7 +54,7 @@ export async function deleteCopies(
   const { host, place, dataDir, login } = await reachNode(parts, { cluster, member }, run.signal);
   await run.step(stepName(host, 'Delete the data that was set aside'), async () => {
     const call = { login, signal: run.signal, log, what: `delete ${dataDir}/${SET_ASIDE_PREFIX}*` };
-    await parts.port.run(removeSetAside, { dataDir, fence: claim.fence(place) }, call);
+    await parts.port.run(removeSetAside, { place: place.name, dataDir, fence: claim.fence(place) }, call);
     return { state: 'succeeded', detail: `in ${dataDir}` };
   });
 }

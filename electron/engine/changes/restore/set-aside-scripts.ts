@@ -1,11 +1,13 @@
 /** Scripts that list and delete the data of earlier generations in a data folder. */
-import { SET_ASIDE_PREFIX } from '../../../../cluster-node/contract/host-layout.ts';
+import { type PlaceName, SET_ASIDE_PREFIX } from '../../../../cluster-node/contract/host-layout.ts';
 import { SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
+import { asNodeUser } from '../../hosts/port/as-node-user.ts';
 import { noOutput, type ReadingScript, type Script } from '../../hosts/port/script.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
 import { limitMs } from '../../state/failures/limits.ts';
 import { configuredGeneration } from '../generations/fence.ts';
 import { fenceLines, type LockFence } from '../install/host/lock-fence.ts';
+import { parentOf } from '../install/plan/observed-host.ts';
 
 export interface ListedCopy {
   readonly generation: number;
@@ -45,12 +47,14 @@ function listOwn(config: string): string {
 [ ! -d log ] && [ ! -d snapshots ] || printf '%s\\t${OWN}%s\\n' "$(du -skc log snapshots 2>/dev/null | tail -n 1 | cut -f 1)" "\${own:-1}"`;
 }
 
-export const removeSetAside: Script<{ dataDir: string; fence: LockFence }> = {
+export const removeSetAside: Script<{ place: PlaceName; dataDir: string; fence: LockFence }> = {
   name: 'deleteSetAside',
   effect: 'changes',
   // Some file systems free large files slowly, and without the script's CPU.
   limits: { patienceMs: 600_000 },
-  shell: ({ dataDir, fence }) =>
-    `set -eu\n${fenceLines(fence)}\nrm -rf -- ${shellQuote(`${dataDir}/${SET_ASIDE_PREFIX}`)}[1-9]*\n`,
+  shell: ({ place, dataDir, fence }) => {
+    const remove = `rm -rf -- ${shellQuote(`${dataDir}/${SET_ASIDE_PREFIX}`)}[1-9]*`;
+    return `set -eu\n${fenceLines(fence)}\n${asNodeUser(place, [parentOf(dataDir)], remove)}\n`;
+  },
   read: noOutput,
 };

@@ -6,6 +6,7 @@ import type { Privileges } from '../registry/privileges.ts';
 import { scriptFromStdin } from '../ssh/basics/shell-command.ts';
 import type { Executor } from '../ssh/elevation.ts';
 import { upload } from '../ssh/upload.ts';
+import { nodeUserExecutor } from './as-node-user.ts';
 import type { HostSession, HostTransport } from './transport.ts';
 
 export function sshTransport(hosts: Pick<Hosts, 'connection'>, privileges: Pick<Privileges, 'root'>): HostTransport {
@@ -23,8 +24,8 @@ export function sshSession(executor: Executor): HostSession {
       const { stdout } = await executor.exec(command, { ...options, stdin });
       return script.read(stdout, input);
     },
-    upload: async ({ compress, ...file }, signal) =>
-      upload(executor, {
+    upload: async ({ compress, asNode, ...file }, signal) =>
+      upload(asNode ? nodeUserExecutor(executor) : executor, {
         ...file,
         alsoAt: file.localPath,
         compress: compress === 'always' || (await isCompressible(file.localPath)),

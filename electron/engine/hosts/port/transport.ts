@@ -14,6 +14,8 @@ export interface Upload {
   /** The temporary file. Only one upload at a time may use it. */
   readonly partPath: string;
   readonly mode: number;
+  /** For root: the folder belongs to the node's user, so that user writes and owns the file. */
+  readonly asNode?: boolean;
   readonly sha256: string;
   readonly bytes: number;
   /** `ifWorthIt`: decided by samples of the file. */

@@ -132,9 +132,10 @@ async function probe(
   const part = partOf(request);
   const also = request.alsoAt ?? '';
   const command = sh`${DIGEST_OF}; umask 077; mkdir -p -- ${posix.dirname(path)} || exit 1
-if [ -f ${path} ] && [ "$(wc -c < ${path})" -eq ${file.totalBytes} ] &&
+own_file() { [ -f "$1" ] && [ ! -L "$1" ] && [ -O "$1" ]; }
+if own_file ${path} && [ "$(wc -c < ${path})" -eq ${file.totalBytes} ] &&
   [ "$(digest_of ${path})" = ${file.sha256} ]; then chmod ${octal(request.mode)} ${path}; echo placed
-elif [ -f ${part} ] && [ ! -L ${part} ]; then wc -c < ${part}
+elif own_file ${part}; then wc -c < ${part}
 elif [ -n ${also} ] && [ -r ${also} ] && [ "$(wc -c < ${also})" -eq ${file.totalBytes} ]; then
   rm -f -- ${part}; cp -- ${also} ${part} && wc -c < ${part}
 else echo 0; fi
@@ -197,7 +198,7 @@ function receiveCommand(
 { dd bs=1 seek=${parts.fromByte} conv=notrunc status=none < /dev/null && ${new ShellFragment(receive)}; } 1<> ${part} || exit 1
 ( [ "$(wc -c < ${part})" -ge ${totalBytes} ] || { echo 'the upload was cut off' >&2; exit ${CUT_OFF}; }
   [ "$(digest_of ${part})" = ${sha256} ] || { rm -f -- ${part}; exit ${WRONG_DIGEST}; }
-  chmod ${octal(request.mode)} ${part} && sync ${part} && mv -f -- ${part} ${path} || exit 1
+  chmod ${octal(request.mode)} ${part} && sync ${part} && mv -fT -- ${part} ${path} || exit 1
 ) || { code=$?; [ -f ${path} ] && [ "$(digest_of ${path})" = ${sha256} ] || exit $code; rm -f -- ${part}; sync ${path} || exit 1; }
 sync ${posix.dirname(path)} || exit 1
 LC_ALL=C TZ=UTC stat -c ${IDENTITY_FORMAT} ${path} 2>/dev/null || true`;

@@ -3,6 +3,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { readFileSync } from 'node:fs';
 import type { Random } from '../../../../cluster-node/basics/random.ts';
 import { listenAddressesOf } from '../../../../cluster-node/contract/node-addresses.ts';
+import { SYSTEM_USER } from '../../../../cluster-node/contract/host-layout.ts';
 import { nodeAddressesOf } from '../../../../electron/contract/host-network.ts';
 import type { Script, ScriptName } from '../../../../electron/engine/hosts/port/script.ts';
 import type {
@@ -118,7 +119,9 @@ export class SimulatedHosts {
       upload: (file, signal) => {
         const call = { name: 'upload', effect: 'changes', timeoutMs: limitMs.script, signal } as const;
         const content = file.bytes <= MOST_KEPT_BYTES ? readFileSync(file.localPath) : '';
-        return this.#send(way, call, (host) => receive(host, file, { content, user: userOn(host) }));
+        return this.#send(way, call, (host) =>
+          receive(host, file, { content, user: file.asNode ? SYSTEM_USER : userOn(host) }),
+        );
       },
     };
   }

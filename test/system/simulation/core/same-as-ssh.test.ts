@@ -225,7 +225,7 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
         paths: [dataDir, setAsideIn(dataDir, 1), `${setAsideIn(dataDir, 1)}.part`],
         supersededBy: generationId,
       });
-      await run(removeSetAside, { dataDir, fence });
+      await run(removeSetAside, { place: place.name, dataDir, fence });
     }));
 
   it.each([
@@ -255,7 +255,13 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       const { run, place, home } = stage;
       const { dataDir, config, stateDir } = place.node(nodeId);
       const { fence, take } = lockOf(stage, 'k-1', 'o-1');
-      const folders = { old: dataDir, new: dataDirOn(`${home}/disk`, nodeId), config, isBegun: false };
+      const folders = {
+        place: place.name,
+        old: dataDir,
+        new: dataDirOn(`${home}/disk`, nodeId),
+        config,
+        isBegun: false,
+      };
       const copy = (isBegun: boolean) =>
         run(moveFolder, { folders: { ...folders, isBegun }, fence, action: { kind: 'copy' } });
       expect(await run(checkRoom, folders)).toEqual(failed(1));

@@ -4,6 +4,7 @@
  */
 
 import pLimit, { type LimitFunction } from 'p-limit';
+import { SYSTEM_USER } from '../../../../../cluster-node/contract/host-layout.ts';
 import type { HostCall, HostPort } from '../../../hosts/port/host-port.ts';
 import type { Uploaded } from '../../../hosts/port/transport.ts';
 import { enter } from '../../../hosts/ssh/basics/concurrency-limit.ts';
@@ -61,6 +62,7 @@ export class Shipping {
         remotePath: file.path,
         partPath: `${file.path}.part-${options.consoleId}`,
         mode: file.access.mode,
+        asNode: file.access.owner === SYSTEM_USER,
         sha256: file.digest,
         bytes: file.bytes,
         compress: file.source === 'seed' ? 'ifWorthIt' : 'always',

@@ -6,11 +6,14 @@
  */
 import { BACKUP_FOLDER } from '../../../../../cluster-node/contract/backups.ts';
 import { type NodePlace, type PlaceName, SET_ASIDE_PREFIX } from '../../../../../cluster-node/contract/host-layout.ts';
+import { isNodeFolder, NODE_USER_FUNCTIONS } from '../../../../../cluster-node/contract/node-user.ts';
 import { FORMER_SUPERBLOCK } from '../../../../../cluster-node/contract/salvage.ts';
+import { asNodeUser } from '../../../hosts/port/as-node-user.ts';
 import type { Script } from '../../../hosts/port/script.ts';
 import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
 import { limitMs } from '../../../state/failures/limits.ts';
 import type { HostStep } from '../plan/host-plan.ts';
+import { parentOf } from '../plan/observed-host.ts';
 import { recordedProcessFunctions } from '../plan/recorded-process.ts';
 import { type Access, type Resource, unitsOf } from '../plan/resources.ts';
 import { fenceLines, type LockFence } from './lock-fence.ts';
@@ -61,6 +64,7 @@ export function stepScript(steps: readonly HostStep[], at: ScriptPlace): string 
   // Also after a failure or a lost connection: the next plan finds the files right, and would neither reload nor sync.
   return `synod_main() {
 ${head(at.place)}
+${at.place === 'system' ? NODE_USER_FUNCTIONS : ''}
 ${fenceLines(at.fence)}
 ${at.onlyWith === undefined ? '' : requireFile(at.onlyWith)}
 finish() {
@@ -116,10 +120,13 @@ access() { # path, owner:group or nothing, mode
 }
 parents() { [ -d "\${1%/*}/" ] || (umask 022; mkdir -p "\${1%/*}/"); }
 touched=
-folder() { # path, owner:group or nothing, mode
-  [ ! -L "$1" ] || in_the_way "$1 is a symbolic link, not a folder"
+plain_folder() {
   parents "$1"
   if [ -d "$1" ]; then access "$@"; else mkdir -m "$3" "$1"; [ -z "$2" ] || chown "$2" "$1"; fi
+}
+folder() { # path, owner:group or nothing, mode, the function that makes it
+  [ ! -L "$1" ] || in_the_way "$1 is a symbolic link, not a folder"
+  "$4" "$1" "$2" "$3"
   touched="$touched
 \${1%/*}/"
 }
@@ -155,9 +162,9 @@ sync_touched() ( # each folder once
   [ $# -eq 0 ] || sync "$@"
 )
 remove_file() { [ ! -d "$1" ] || [ -L "$1" ] || in_the_way "$1 is a folder"; rm -f -- "$1"; }
-remove_tree() {
+remove_tree() { # path, the command that removes it
   [ ! -L "$1" ] || in_the_way "$1 is a link"
-  rm -rf -- "$1"
+  $2 "$1"
   sync "\${1%/*}/" 2>/dev/null || true # otherwise a power cut brings it back
 }
 remove_empty() { [ -L "$1" ] || [ ! -d "$1" ] || rmdir -- "$1" 2>/dev/null || true; }`;
@@ -167,8 +174,11 @@ function commandOf({ resource, change, to }: HostStep, at: ScriptPlace): string 
   switch (resource.kind) {
     case 'user':
       return addUser(resource.name, resource.home);
-    case 'folder':
-      return `folder ${words(resource.path, ...accessWords(resource.access))}`;
+    case 'folder': {
+      // The operator may have given a chosen data folder, the parent of "synod", to the node's user too.
+      const isExposed = at.place === 'system' && (isNodeFolder(resource.path) || resource.path.endsWith('/synod'));
+      return `folder ${words(resource.path, ...accessWords(resource.access), isExposed ? 'make_folder' : 'plain_folder')}`;
+    }
     case 'file': {
       const content = Buffer.from(resource.content ?? '', 'utf8').toString('base64');
       return `put ${words(resource.path, ...accessWords(resource.access), content)}`;
@@ -180,11 +190,14 @@ function commandOf({ resource, change, to }: HostStep, at: ScriptPlace): string 
     case 'noLinger':
       return endLingering(resource);
     case 'setAside':
-      return `${stopLines(at.place, resource.node)}\n${setAside(resource.path, to ?? '')}`;
+      return `${stopLines(at.place, resource.node)}
+${asNodeUser(at.place, [parentOf(resource.path)], setAside(resource.path, to ?? ''))}`;
     case 'noFile':
       return `remove_file ${words(resource.path)}`;
-    case 'noTree':
-      return `${deleteTables(resource)}remove_tree ${words(resource.path)}`;
+    case 'noTree': {
+      const remove = at.place === 'system' && isNodeFolder(resource.path) ? 'remove_node_folder' : 'rm -rf --';
+      return `${deleteTables(resource)}remove_tree ${words(resource.path, remove)}`;
+    }
     case 'noEmptyFolder':
       return `remove_empty ${words(resource.path)}`;
     case 'noUser':
@@ -248,10 +261,11 @@ function addUser(name: string, home: string): string {
  */
 function setAside(dataDir: string, to: string): string {
   return `to=${words(to)}
+${refuseLink('$to.part')}
 for entry in ${words(`${dataDir}/superblock`)} ${words(dataDir)}/*; do
   case "\${entry##*/}" in recorder|${BACKUP_FOLDER}|lost+found|${SET_ASIDE_PREFIX}*) continue ;; esac
   [ -e "$entry" ] || [ -L "$entry" ] || continue
-  folder "$to.part" '' 0700
+  [ -d "$to.part" ] || mkdir -- "$to.part"
   mv -T --backup=numbered -- "$entry" "$to.part/\${entry##*/}"
   sync "$to.part" ${words(dataDir)}
 done
@@ -260,6 +274,11 @@ if [ -d "$to.part" ]; then
   if [ -e "$to" ]; then mv -T -- "$to.part" "$to.$(date +%s%N)"; else mv -T -- "$to.part" "$to"; fi
   sync ${words(dataDir)}
 fi`;
+}
+
+/** A shell line that ends the script if the folder is a link. `path` is expanded by the shell. */
+export function refuseLink(path: string): string {
+  return `[ ! -L "${path}" ] || { echo "${path} is a symbolic link, not a folder" >&2; exit ${NOT_OURS}; }`;
 }
 
 function deleteTables({ path, tablePrefix }: Extract<Resource, { kind: 'noTree' }>): string {

@@ -118,8 +118,7 @@ function systemResources(input: DesiredInput): Resource[] {
     folder('Configuration', state, root(0o755)),
     folder('Configuration', node.stateDir, own(0o700)),
     ...dataFolders(input, own),
-    // Belongs to root, but is in a folder of the node, which reads and deletes it.
-    ...seed(input, root(0o644)),
+    ...seed(input, own(0o600)),
     ...setAside(input),
     folder('Configuration', parentOf(node.versionLinks.dir), root(0o755)),
     folder('Configuration', node.versionLinks.dir, root(0o755)),

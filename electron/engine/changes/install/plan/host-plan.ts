@@ -148,7 +148,9 @@ function shippedStep(resource: Extract<Resource, { kind: 'shipped' }>, seen: Obs
   const is = seen.digests.get(resource.path) ?? null;
   const size = formatBytes(resource.bytes);
   if (!entry) return { change: 'create', diff: `+ ${size}, ${sayDigest(resource.digest)}`, why: 'it is missing' };
-  if (is === resource.digest) return accessStep(entry, resource.access, seen);
+  // Earlier releases uploaded the seed as root. The node can use it, and this console may have no copy to send.
+  const isEarlierSeed = resource.source === 'seed' && entry.owner === 'root' && entry.mode === 0o644;
+  if (is === resource.digest) return isEarlierSeed ? null : accessStep(entry, resource.access, seen);
   return { change: 'update', diff: `- ${sayDigest(is)}\n+ ${sayDigest(resource.digest)}`, why: 'it is damaged' };
 }
 

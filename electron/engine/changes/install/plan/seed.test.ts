@@ -1,9 +1,26 @@
 import { describe, expect, it } from 'vitest';
 import { nodeConfigSchema } from '../../../../../cluster-node/contract/node-config.ts';
-import { desiredOfHost, type SeedFile } from './desired.ts';
-import { desiredInput, placeOf } from './host-under-test.ts';
+import { desiredOfHost, type SeedFile, seedPath } from './desired.ts';
+import { planHost } from './host-plan.ts';
+import { desired, desiredInput, HostUnderTest, nodeId, placeOf } from './host-under-test.ts';
 
 const seed: SeedFile = { slot: 12, sha256: 'c'.repeat(64), bytes: 1000, revisionBump: 0, isPlanted: false };
+
+it('keeps a seed that an earlier release has uploaded as root, if the node can read it', () => {
+  const [host, resources, path] = [
+    new HostUnderTest(),
+    desired('system', { seed }),
+    seedPath(placeOf('system'), nodeId),
+  ];
+  host.carryOut(planHost(resources, host));
+  host.entry(path, 'file', { owner: 'root', group: 'root', mode: 0o644 });
+  expect(planHost(resources, host)).toEqual([]);
+  host.entry(path, 'file', { owner: 'root', group: 'root', mode: 0o600 });
+  expect(planHost(resources, host)[0]).toMatchObject({
+    change: 'update',
+    resource: { path, access: { owner: 'synod' } },
+  });
+});
 
 describe.each(['home', 'system'] as const)('a restored cluster in the %s place', (name) => {
   const place = placeOf(name);

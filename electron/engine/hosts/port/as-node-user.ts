@@ -1,0 +1,26 @@
+/** Runs parts of root's scripts, and uploads, as the node's user. cluster-node/contract/node-user.ts says why. */
+import type { PlaceName } from '../../../../cluster-node/contract/host-layout.ts';
+import { AS_NODE_FUNCTION, NODE_USER_FUNCTIONS } from '../../../../cluster-node/contract/node-user.ts';
+import { sh, shellQuote } from '../ssh/basics/shell-command.ts';
+import type { Executor } from '../ssh/elevation.ts';
+
+/**
+ * Returns one shell command that runs `lines` as the node's user; in the home place, that is the login. The lines
+ * cannot use variables or functions of the script around them, and appear in the process list.
+ * `folders`: the node's folders that they work in, each a state folder or the parent of a data folder.
+ */
+export function asNodeUser(place: PlaceName, folders: readonly string[], lines: string): string {
+  const script = `set -eu\numask 077\n${lines}\n`;
+  if (place === 'home') return `(${script})`;
+  // Standard input has the rest of root's script, which may contain keys.
+  return `(${NODE_USER_FUNCTIONS}
+cd /
+for folder in ${[...new Set(folders)].map(shellQuote).join(' ')}; do open_to_node "$folder" || exit 1; done
+as_node /bin/sh -c ${shellQuote(script)}) </dev/null`;
+}
+
+/** Runs all commands of root's executor as the node's user. */
+export function nodeUserExecutor(root: Executor): Executor {
+  const script = `${AS_NODE_FUNCTION}\ncd / && as_node /bin/sh -c "$1"`;
+  return { label: root.label, exec: (command, options) => root.exec(sh`/bin/sh -c ${script} sh ${command}`, options) };
+}
