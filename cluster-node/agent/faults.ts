@@ -1,5 +1,5 @@
 /** Injects, lists and heals the faults of a node: in its process, in its downtime file, in the kernel, and its pause. */
-import { rm } from 'node:fs/promises';
+import { unlink } from 'node:fs/promises';
 import type { AgentResult } from '../contract/agent.ts';
 import { type ActiveFault, asKernelFault, endsProcess, type FaultLease } from '../contract/fault.ts';
 import type { PacketAim } from '../contract/fault-traffic.ts';
@@ -75,6 +75,9 @@ export async function downtimeOf(folder: NodeFolder): Promise<ActiveFault[]> {
 export async function endDowntime({ downtimePath }: NodeFolder, faultId?: string): Promise<boolean> {
   const note = await readDowntime(downtimePath);
   if (note === null || (faultId !== undefined && note.faultId !== faultId)) return false;
-  await rm(downtimePath, { force: true });
+  // Unlike `rm`, this is one system call, whatever the node's user puts in the file's place.
+  await unlink(downtimePath).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'ENOENT') throw error;
+  });
   return true;
 }

@@ -3,10 +3,12 @@
  * atomic rename. So an interrupted removal leaves either a node that still exists and can be removed again, or
  * leftovers that the next removal clears.
  */
+import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { readdir, realpath, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join, relative, sep } from 'node:path';
 import { dataDirOn, type HostPlace, type NodePlace, type NodeUnit } from '../contract/host-layout.ts';
+import { NODE_USER_FUNCTIONS } from '../contract/node-user.ts';
 import { findNode, findRecorded } from '../supervisor/run-records.ts';
 import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
 import { limitMs } from './limits.ts';
@@ -111,11 +113,20 @@ async function removeUnit({ scope, name, path }: NodeUnit): Promise<void> {
 
 /** Removes the node's files outside its configuration folder. */
 async function removeOutside({ configDir, stateDir, runDir, versionLinks }: NodePlace, dataDir: string): Promise<void> {
-  // Links inside are removed, not followed; that is how Node's `rm` works.
-  for (const path of [dataDir, stateDir, runDir, versionLinks.dir])
-    if (!isInside(configDir, path)) await rm(path, { recursive: true, force: true });
+  for (const path of [dataDir, stateDir, runDir]) if (!isInside(configDir, path)) await removeNodeFolder(path);
+  await rm(versionLinks.dir, { recursive: true, force: true });
   for (const path of [dirname(dataDir), dirname(dirname(dataDir)), dirname(versionLinks.dir)])
     if (!isInside(configDir, path)) await removeIfEmpty(path);
+}
+
+/** Node's `rm` descends by path, so it would follow a link that replaces a folder meanwhile. */
+function removeNodeFolder(path: string): Promise<void> {
+  return new Promise((resolve, reject) => {
+    execFile('/bin/sh', ['-c', `${NODE_USER_FUNCTIONS}\nremove_node_folder "$1"`, 'sh', path], (error, _, stderr) => {
+      if (error === null) resolve();
+      else reject(failCall('failed', `${path} cannot be removed: ${stderr.trim()}`, 'fix that, then try again'));
+    });
+  });
 }
 
 async function clearLeftovers(nodesDir: string, nodeId: string): Promise<void> {
