@@ -23,7 +23,7 @@ echo force-unsafe-io >root/etc/dpkg/dpkg.cfg.d/quick
 inside dpkg --configure -a
 inside apt-get update -q
 install tiny-initramfs linux-image-amd64 systemd-sysv udev dbus libpam-systemd openssh-server sudo iproute2 procps ethtool \
-  e2fsprogs xfsprogs btrfs-progs lvm2 mdadm cryptsetup-bin multipath-tools fdisk smartmontools \
+  e2fsprogs xfsprogs btrfs-progs lvm2 mdadm cryptsetup-bin multipath-tools fdisk smartmontools nfs-kernel-server \
   fapolicyd selinux-policy-default policycoreutils policycoreutils-python-utils
 # The guest runs under its own qemu, so every machine has the same version and needs none installed.
 install qemu-system-x86
@@ -41,7 +41,7 @@ echo '127.0.0.1 localhost guest' >/etc/hosts
 echo '/dev/vda / ext4 defaults 0 0' >/etc/fstab
 printf '[Match]\nName=eth0\n[Network]\nAddress=10.0.2.15/24\n' >/etc/systemd/network/eth0.network
 systemctl enable systemd-networkd
-systemctl disable fapolicyd smartmontools multipathd zfs.target
+systemctl disable fapolicyd smartmontools multipathd zfs.target nfs-server nfs-client.target rpcbind
 systemctl mask apt-daily.timer apt-daily-upgrade.timer e2scrub_reap.service e2scrub_all.timer fstrim.timer \
   getty.target systemd-networkd-wait-online.service selinux-autorelabel-mark.service
 mktirfs -o /boot/initrd -m no -M no --include-modules=virtio_pci,virtio_blk,crc32c_generic,ext4 \$(ls /lib/modules)

@@ -124,6 +124,19 @@ export class Machine {
     return run(this.#ssh('root@127.0.0.1', 'bash -e'), { input: `{\n${script}\n} </dev/null`, timeoutMs: GUEST_MS });
   }
 
+  /** Makes a unix socket or a loopback port of the guest answer at the same place here. */
+  async expose(place: string | number): Promise<void> {
+    const way = typeof place === 'number' ? `${place}:127.0.0.1:${place}` : `${place}:${place}`;
+    await run(this.#ssh('-O', 'forward', '-L', way, 'root@127.0.0.1'));
+  }
+
+  /** Copies a directory to the same path in the guest. */
+  async copyIn(path: string): Promise<void> {
+    await run(['sh', '-c', 'tar cP "$0" | "$@"', path, ...this.#ssh('root@127.0.0.1', 'tar xP')], {
+      timeoutMs: GUEST_MS,
+    });
+  }
+
   /** Lets the guest reach this port of our loopback on its own, until it restarts. */
   async forward(port: number): Promise<void> {
     await this.sh('true');
