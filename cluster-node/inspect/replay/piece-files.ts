@@ -5,7 +5,6 @@ import { type NamedPiece, readPieceName } from '../../contract/pieces.ts';
 import type { ReplayJob } from '../../contract/replay.ts';
 import { FileStreamReader } from '../../formats/file-stream.ts';
 import { PieceError } from '../../formats/piece-format.ts';
-import { decrypted } from './age-stream.ts';
 
 const READ_BYTES = 1 << 20;
 
@@ -41,6 +40,19 @@ async function* nextFile(parts: Parts): AsyncIterable<Uint8Array> {
   for (let next = await parts.next(); next.value !== null; next = await parts.next()) {
     if (next.done) throw new PieceError('cut');
     yield next.value;
+  }
+}
+
+/** Yields only authenticated bytes. The library's messages are replaced, because they may quote the secret key. */
+async function* decrypted(bytes: AsyncIterable<Uint8Array>, decrypter: Promise<Decrypter>): AsyncIterable<Uint8Array> {
+  let reason = 'the given secret key does not open it, or its beginning is damaged';
+  try {
+    const plain = await (await decrypter).decrypt(ReadableStream.from(bytes));
+    reason = 'it is cut off or damaged, and cannot be decrypted';
+    yield* plain;
+  } catch (error) {
+    const isLocalFailure = (error as NodeJS.ErrnoException).syscall !== undefined;
+    throw isLocalFailure ? error : new Error(reason);
   }
 }
 

@@ -151,3 +151,17 @@ test('encrypted pieces are read with the key, and each flaw names its piece', as
       reason: expect.stringContaining(reason),
     });
 });
+
+test('an encrypted segment of several chunks is refused if it is truncated, changed or extended', async () => {
+  const [identity, encrypter] = [await generateX25519Identity(), new Encrypter()];
+  encrypter.addRecipient(await identityToRecipient(identity));
+  log.put({ key: 'large', value: 'x'.repeat(150_000) }, 2000);
+  const { name, bytes: plain } = log.piece(2000);
+  const file = Buffer.from(await encrypter.encrypt(plain));
+  const outcomeOf = (bytes: Buffer) => replayed([{ name: `${name}.age`, bytes }], { kind: 'latest' }, identity);
+  expect(await outcomeOf(file)).toMatchObject({ kind: 'reached', keys: 2 });
+  const truncated = [10, 170, 190, 184 + 65_552, -1].map((end) => file.subarray(0, end));
+  const changed = [30, 150, 175, 1000].map((place) => Buffer.from(file.with(place, file.readUInt8(place) ^ 1)));
+  for (const bad of [...truncated, ...changed, Buffer.concat([file, Buffer.of(0)])])
+    expect(await outcomeOf(bad)).toMatchObject({ kind: 'badPiece', reason: expect.stringContaining('damaged') });
+});
