@@ -47,6 +47,8 @@ interface S3Request {
   readonly path: string;
   readonly body?: Buffer;
   readonly fromByte?: number;
+  /** Only such a request may ask for server-side encryption. S3 refuses the headers on reads and on parts. */
+  readonly createsObject?: boolean;
 }
 
 export class S3Refusal extends StoreError {
@@ -141,7 +143,7 @@ export class S3Client {
 
   async #send(request: S3Request): Promise<IncomingMessage> {
     const { method, body = Buffer.alloc(0), fromByte = 0 } = request;
-    const { accessKey, secretKey, sessionToken, ca, proxy } = this.#store;
+    const { accessKey, secretKey, sessionToken, ca, proxy, sse, sseKmsKeyId } = this.#store;
     const unsigned = {
       'X-Amz-Content-Sha256': hash('sha256', body),
       ...((method === 'PUT' || method === 'POST') && {
@@ -150,6 +152,8 @@ export class S3Client {
       }),
       // Object Lock needs a checksum, and not all services know the newer ones.
       ...(method === 'PUT' && { 'Content-MD5': hash('md5', body, 'base64') }),
+      ...(request.createsObject && sse && { 'X-Amz-Server-Side-Encryption': sse }),
+      ...(request.createsObject && sseKmsKeyId && { 'X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id': sseKmsKeyId }),
       ...(fromByte > 0 && { Range: `bytes=${fromByte}-` }),
     };
     const { path, headers } = aws4.sign(

@@ -120,3 +120,15 @@ it('lists and prunes the other backups if one is refused', async () => {
   expect(await store.names()).toEqual([nameOf(1), `${nameOf(1)}.json`]);
   await expect(listingOf(store, null)).rejects.toThrow('GET with 403');
 });
+
+it.each([SMALL.length, LARGE.length])('stores %i bytes where server-side encryption is required', async (length) => {
+  const [plain, encrypting] = [await bucket(), await bucket({ sse: 'aws:kms', sseKmsKeyId: 'alias/backups' })];
+  for (const { s3 } of [plain, encrypting])
+    s3.requiredHeaders = {
+      'x-amz-server-side-encryption': 'aws:kms',
+      'x-amz-server-side-encryption-aws-kms-key-id': 'alias/backups',
+    };
+  await expect(plain.put(1, LARGE.subarray(0, length))).rejects.toThrow('403 AccessDenied');
+  await encrypting.put(1, LARGE.subarray(0, length));
+  expect(await listingOf(encrypting.store, null)).toMatchObject([{ fileBytes: length }]);
+});

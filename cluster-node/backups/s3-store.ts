@@ -67,7 +67,7 @@ export class S3Store implements Store {
   async write(name: string, bytes: Bytes, size?: Size): Promise<void> {
     const [path, parts] = [this.#pathOf(name), partsOf(name, bytes, size)];
     const first = await parts.next();
-    if (first.done) await this.#client.ask({ method: 'PUT', path, body: first.value });
+    if (first.done) await this.#client.ask({ method: 'PUT', path, body: first.value, createsObject: true });
     else await this.#writeParts(path, first.value, parts);
   }
 
@@ -102,7 +102,8 @@ export class S3Store implements Store {
 
   async #writeParts(objectPath: string, first: Buffer, rest: Parts): Promise<void> {
     const client = this.#client;
-    const [uploadId] = valuesIn((await client.ask({ method: 'POST', path: `${objectPath}?uploads=` })).xml, 'UploadId');
+    const { xml } = await client.ask({ method: 'POST', path: `${objectPath}?uploads=`, createsObject: true });
+    const [uploadId] = valuesIn(xml, 'UploadId');
     if (uploadId === undefined) throw new Error(`${this.location} does not begin an upload in parts`);
     const path = `${objectPath}?uploadId=${encodeURIComponent(uploadId)}`;
     try {

@@ -28,6 +28,8 @@ export class StrictS3 {
   /** Gets "METHOD URL" of each valid request. `cut`: it is carried out, and the connection breaks within the answer. */
   interfere: (call: string) => Answer | 'cut' | false = () => false;
   isBucketInHost = false;
+  /** The bucket's policy denies new objects without these headers. */
+  requiredHeaders: Record<string, string> = {};
   port = 0;
 
   async start(): Promise<this> {
@@ -53,6 +55,10 @@ export class StrictS3 {
     const key = names.join('/');
     if (bucket === '') return [200, '<ListAllMyBucketsResult/>'];
     if (bucket !== 'bucket') return refusal(404, 'NoSuchBucket');
+    const createsObject = query.has('uploads') || (method === 'PUT' && !query.has('uploadId'));
+    if (!createsObject && headers['x-amz-server-side-encryption']) return refusal(400, 'InvalidArgument');
+    if (createsObject && Object.entries(this.requiredHeaders).some(([name, value]) => headers[name] !== value))
+      return refusal(403, 'AccessDenied');
     if (key === '') return this.#list(query);
     if (query.has('uploads')) {
       this.uploads.set(`+${key}=`, []);

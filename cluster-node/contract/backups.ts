@@ -39,6 +39,9 @@ export const folderStoreSchema = z.object({
     .regex(new RegExp(`^${PLAIN_NAMES}$`), 'give an absolute path of letters, digits, ".", "_" and "-"'),
 });
 
+/** The values of the header `x-amz-server-side-encryption`. */
+export const SSE_ALGORITHMS = ['AES256', 'aws:kms', 'aws:kms:dsse'] as const;
+
 export const s3StoreSchema = z.object({
   kind: z.literal('s3'),
   /** Endpoint, bucket and prefix. Without a path, the host's name must begin with the bucket. */
@@ -56,6 +59,12 @@ export const s3StoreSchema = z.object({
   accessKey: z.string().regex(/^[!-~]{1,256}$/, 'give the id of an access key'),
   /** PEM. Missing: the public authorities. */
   ca: authoritiesSchema.trim().includes('-----BEGIN', 'give certificates in PEM format').optional(),
+  /** The server-side encryption that uploads request. Missing: the bucket's default. */
+  sse: z.enum(SSE_ALGORITHMS).optional(),
+  sseKmsKeyId: z
+    .string()
+    .regex(/^[!-~]{1,2048}$/, 'give the ID, alias or ARN of a KMS key')
+    .optional(),
 });
 
 /** A place off the hosts. */

@@ -4,7 +4,13 @@
  */
 import * as z from 'zod';
 import { authoritiesSchema } from '../../cluster-node/contract/authorities.ts';
-import { folderStoreSchema, type Keep, recipientsSchema, s3StoreSchema } from '../../cluster-node/contract/backups.ts';
+import {
+  folderStoreSchema,
+  type Keep,
+  recipientsSchema,
+  s3StoreSchema,
+  SSE_ALGORITHMS,
+} from '../../cluster-node/contract/backups.ts';
 import {
   DEFAULT_ELECTION_TIMEOUT_MS,
   DEFAULT_HEARTBEAT_MS,
@@ -216,6 +222,11 @@ const backupEntries = z.strictObject({
     .describe('A file with the session token of a temporary login.'),
   's3-region': s3StoreSchema.shape.region.unwrap().optional().describe('Default: from the address or the server.'),
   's3-ca': authoritiesSchema.min(1).optional().describe("The endpoint's CA: a path, or PEM."),
+  's3-sse': z
+    .enum([...SSE_ALGORITHMS, 'off'])
+    .optional()
+    .describe('The server-side encryption that uploads request.'),
+  's3-sse-kms-key-id': s3StoreSchema.shape.sseKmsKeyId.describe('The KMS key for server-side encryption.'),
 });
 
 export const clusterFileSchema = z

@@ -71,7 +71,7 @@ const sessionTokenSchema = z
   .regex(/^[!-~]{1,16384}$/, 'give the session token alone, on one line');
 
 export const s3LoginSchema = s3StoreSchema
-  .omit({ kind: true, url: true })
+  .omit({ kind: true, url: true, sse: true, sseKmsKeyId: true })
   .extend({ secretKey: secretKeySchema, sessionToken: sessionTokenSchema.optional() });
 export type S3Login = z.input<typeof s3LoginSchema>;
 
@@ -128,7 +128,8 @@ export function showKeep({ hours, days, weeks }: Keep = DEFAULT_KEEP): string {
 
 /** Such as "keeping 24 hourly, 7 daily and 4 weekly, encrypted, sent to /mnt/backups". */
 export function describeBackupSettings(settings: BackupSettings): string {
-  return describeHandling(handlingOf(settings));
+  const sse = settings.store?.kind === 's3' && settings.store.sse;
+  return `${describeHandling(handlingOf(settings))}${sse ? ` with server-side encryption (${sse})` : ''}`;
 }
 
 function describeKeep({ hours, days, weeks }: Keep = DEFAULT_KEEP): string {

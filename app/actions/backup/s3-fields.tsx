@@ -1,26 +1,36 @@
 /** The fields of a login for S3. */
+import { SSE_ALGORITHMS } from '../../../cluster-node/contract/backups.ts';
 import type { S3Login } from '../../../electron/contract/scheduled-backups.ts';
-import { AreaField, TextField } from '../../ui/field.tsx';
+import { AreaField, SelectField, TextField } from '../../ui/field.tsx';
 import { Fold } from '../../ui/fold.tsx';
 
-export type TypedLogin = Readonly<Record<keyof S3Login, string>>;
+type Encryption = Partial<Record<'sse' | 'sseKmsKeyId', string | undefined>>;
+export type TypedLogin = Readonly<Record<keyof S3Login, string> & Encryption>;
 export const NO_LOGIN: TypedLogin = { accessKey: '', secretKey: '', sessionToken: '', region: '', ca: '' };
 
 /** Without the optional fields that are empty. */
-export function loginOf({ accessKey, secretKey, sessionToken, region, ca }: TypedLogin): S3Login {
+export function loginOf(typed: TypedLogin): S3Login & Encryption {
+  const { accessKey, secretKey, sessionToken, region, ca, sse = '', sseKmsKeyId = '' } = typed;
   return {
     accessKey: accessKey.trim(),
     secretKey,
     ...(sessionToken.trim() !== '' && { sessionToken }),
     ...(region.trim() !== '' && { region: region.trim() }),
     ...(ca.trim() !== '' && { ca }),
+    ...(sse !== '' && { sse }),
+    ...(sse.startsWith('aws:kms') && sseKmsKeyId.trim() !== '' && { sseKmsKeyId: sseKmsKeyId.trim() }),
   };
 }
 
-export function S3Fields(props: { typed: TypedLogin; onChange: (typed: TypedLogin) => void; secretHint?: string }) {
+export function S3Fields(props: {
+  typed: TypedLogin;
+  onChange: (typed: TypedLogin) => void;
+  secretHint?: string;
+  isForUploads?: boolean;
+}) {
   const { typed, onChange } = props;
   const field = (name: keyof TypedLogin) => ({
-    value: typed[name],
+    value: typed[name] ?? '',
     onChange: (event: { target: { value: string } }) => onChange({ ...typed, [name]: event.target.value }),
   });
   return (
@@ -36,6 +46,28 @@ export function S3Fields(props: { typed: TypedLogin; onChange: (typed: TypedLogi
       <Fold title="Own CA" startsOpen={typed.ca !== ''}>
         <AreaField label="Certificates, as PEM" style={{ height: '6rem' }} {...field('ca')} />
       </Fold>
+      {props.isForUploads && (
+        <Fold title="Server-side encryption" startsOpen={Boolean(typed.sse)}>
+          <div className="grid grid-cols-3 gap-3">
+            <SelectField
+              label="Algorithm"
+              options={[
+                { value: '', label: "The bucket's default" },
+                ...SSE_ALGORITHMS.map((value) => ({ value, label: value })),
+              ]}
+              {...field('sse')}
+            />
+            {typed.sse?.startsWith('aws:kms') && (
+              <TextField
+                label="KMS key"
+                className="col-span-2"
+                placeholder="the AWS managed key"
+                {...field('sseKmsKeyId')}
+              />
+            )}
+          </div>
+        </Fold>
+      )}
     </>
   );
 }

@@ -1,5 +1,10 @@
 /** Backups: those taken by hand, and those that the nodes take by themselves. */
-import { type BackupStore, backupStoreSchema, recipientsSchema } from '../../../cluster-node/contract/backups.ts';
+import {
+  type BackupStore,
+  backupStoreSchema,
+  recipientsSchema,
+  SSE_ALGORITHMS,
+} from '../../../cluster-node/contract/backups.ts';
 import { firstSecondOf, type Moment } from '../../../cluster-node/contract/periods.ts';
 import { formatBytes } from '../../../cluster-node/contract/wording.ts';
 import type { BackupContent, ListedBackup } from '../../contract/backup.ts';
@@ -46,6 +51,8 @@ const configureOptions = {
   '--to <store>':
     'https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX] for S3, a folder on every host, or off',
   ...s3Options,
+  '--s3-sse <algorithm>': { about: 'request server-side encryption', choices: [...SSE_ALGORITHMS, 'off'] },
+  '--s3-sse-kms-key-id <key>': 'the KMS key for --s3-sse aws:kms',
   ...whyOption,
 };
 
@@ -230,16 +237,17 @@ async function changeOf(
   given: Values<typeof configureOptions>,
   before: BackupStore | undefined,
 ): Promise<BackupChange> {
-  const { encryptTo } = given;
+  const { encryptTo, s3Sse, s3SseKmsKeyId } = given;
   const keep = given.keep === undefined ? undefined : readKeep(given.keep);
   if (keep === null) throw new UsageError(`--keep takes ${KEEP_FORMS}, each up to 1000`);
   const recipients = encryptTo && (encryptTo.join() === 'off' ? null : recipientsOf(encryptTo));
   const change = { ...(keep && { keep }), ...(recipients !== undefined && { recipients }) };
   const { secretKey, sessionToken, ...login } = await s3PartsOf(given);
-  const isOfLogin = (secretKey ?? sessionToken) !== undefined || Object.keys(login).length > 0;
+  const isOfLogin =
+    (secretKey ?? sessionToken ?? s3Sse ?? s3SseKmsKeyId) !== undefined || Object.keys(login).length > 0;
   const to = given.to?.replace(/\/+$/, '') ?? (isOfLogin && before?.kind === 's3' ? before.url : undefined);
   if (to === undefined || to === 'off' || to.startsWith('/')) {
-    if (isOfLogin) throw new UsageError('a login for S3 needs --to with a URL');
+    if (isOfLogin) throw new UsageError('the options for S3 need --to with a URL');
     if (to === undefined) return change;
     return { ...change, store: to === 'off' ? null : parsed(backupStoreSchema, { kind: 'folder', path: to }, '--to') };
   }
@@ -248,6 +256,8 @@ async function changeOf(
   const kept = before?.kind === 's3' && URL.parse(to)?.origin === new URL(before.url).origin ? before : null;
   if (kept === null && login.accessKey === undefined)
     throw new UsageError('S3 needs --s3-access-key and --s3-secret-stdin');
-  const store = parsed(backupStoreSchema, { ...kept, ...login, kind: 's3', url: to }, 'the store');
+  const sse = s3Sse === 'off' ? undefined : (s3Sse ?? kept?.sse);
+  const sseKmsKeyId = s3SseKmsKeyId ?? (sse?.startsWith('aws:kms') ? kept?.sseKmsKeyId : undefined);
+  const store = parsed(backupStoreSchema, { ...kept, ...login, sse, sseKmsKeyId, kind: 's3', url: to }, 'the store');
   return { ...change, store, ...(secretKey !== undefined && { secretKey }), ...(sessionToken && { sessionToken }) };
 }

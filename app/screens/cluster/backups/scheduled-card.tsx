@@ -187,6 +187,7 @@ function StoreDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () =
       />
       {isS3 && (
         <S3Fields
+          isForUploads
           typed={typed}
           onChange={setTyped}
           {...(before?.kind === 's3' && { secretHint: 'Empty: as before.' })}

@@ -54,6 +54,11 @@ function refuseLostLines(
     refuse(['backups'], 'backups are encrypted, and "encrypt-to" is missing. To end that, write "encrypt-to: []".');
   if (store && backups?.to === undefined)
     refuse(['backups'], `backups are sent to ${locationOf(store)}, and "to" is missing. To end that, write "to: off".`);
+  if (store?.kind === 's3' && store.sse && backups?.to === store.url && backups['s3-sse'] === undefined)
+    refuse(
+      ['backups'],
+      'uploads request server-side encryption, and "s3-sse" is missing. To end that, write "s3-sse: off".',
+    );
   const keepsMore = (['hours', 'days', 'weeks'] as const).some((unit) => keep[unit] > DEFAULT_KEEP[unit]);
   if (keepsMore && backups?.keep === undefined)
     refuse(
@@ -75,7 +80,16 @@ async function changeOf({ read: { file, refuse }, files }: Given): Promise<Backu
   const ca = await files.certificates(['backups', 's3-ca'], s3['s3-ca']);
   const secretKey = await files.secret(['backups', 's3-secret-file'], s3['s3-secret-file'], to);
   const accessKey = s3['s3-access-key'] ?? refuse(['backups', 'to'], 'S3 needs "s3-access-key".');
-  const store = { kind: 's3', url: to, accessKey, region: s3['s3-region'] ?? USUAL_REGION, ...(ca && { ca }) } as const;
+  const { 's3-sse': sse = 'off', 's3-sse-kms-key-id': sseKmsKeyId } = s3;
+  const store = {
+    kind: 's3',
+    url: to,
+    accessKey,
+    region: s3['s3-region'] ?? USUAL_REGION,
+    ...(ca && { ca }),
+    ...(sse !== 'off' && { sse }),
+    ...(sseKmsKeyId && { sseKmsKeyId }),
+  } as const;
   if (!backupChangeSchema.shape.secretKey.safeParse(secretKey).success)
     refuse(['backups', 's3-secret-file'], 'the first line of "s3-secret-file" is too long for a key.');
   const at = ['backups', 's3-session-token-file'];
@@ -99,5 +113,7 @@ export function backupEntriesOf({ keep, recipients, store }: BackupSettings) {
     ...(store && { to: locationOf(store) }),
     ...(store?.kind === 's3' && { 's3-access-key': store.accessKey, 's3-region': store.region }),
     ...(store?.kind === 's3' && store.ca !== undefined && { 's3-ca': store.ca }),
+    ...(store?.kind === 's3' && store.sse && { 's3-sse': store.sse }),
+    ...(store?.kind === 's3' && store.sseKmsKeyId && { 's3-sse-kms-key-id': store.sseKmsKeyId }),
   };
 }

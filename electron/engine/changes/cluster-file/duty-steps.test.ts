@@ -78,6 +78,17 @@ it('prunes no backups because the line that keeps them was lost', async () => {
   expect((await plan('backups:\n  keep: 24h,7d,4w', stored)).titles).toHaveLength(1);
 });
 
+it('sets server-side encryption, and ends it only when the file says so', async () => {
+  const withEntries = (entries: string) => s3(`to: https://s3.test/bucket, s3-secret-file: secret, ${entries}`);
+  const { titles } = await plan(withEntries('s3-sse: "aws:kms", s3-sse-kms-key-id: alias/a'));
+  expect(titles).toEqual([expect.stringContaining('server-side encryption (aws:kms)')]);
+  await expect(plan(withEntries('s3-sse: AES256, s3-sse-kms-key-id: alias/a'))).rejects.toThrow('KMS key requires');
+  const backups = { store: { ...duties.backups.store, sse: 'AES256' } };
+  const stored = { duties: { ...duties, backups } } as unknown as StoredCluster;
+  await expect(plan(withEntries(''), stored)).rejects.toThrow('write "s3-sse: off"');
+  expect((await plan(withEntries('s3-sse: off'), stored)).titles).toEqual([expect.not.stringContaining('server-side')]);
+});
+
 it('takes it away when the file says so', async () => {
   const { titles } = await plan('alerts: {receivers: []}\nbackups: {encrypt-to: [], to: off}');
   expect(titles).toEqual([

@@ -100,6 +100,8 @@ export async function checkBackupChange({ place }: Pick<StoredCluster, 'place'>,
   if (store?.kind === 's3' && !URL.canParse(store.url)) throw badInput(`${store.url} is no URL.`, 'Correct it.');
   if (store?.kind === 's3' && store.ca !== undefined && !isCertificate(store.ca))
     throw badInput('The CA for S3 is no certificate.', 'Give a PEM file with certificates, and no key in it.');
+  if (store?.kind === 's3' && store.sseKmsKeyId !== undefined && !store.sse?.startsWith('aws:kms'))
+    throw badInput('A KMS key requires server-side encryption with KMS.', 'Choose aws:kms, or leave the key out.');
   if (store?.kind !== 'folder') return;
   const isIn = (folder: string) => `${store.path}/`.startsWith(`${folder}/`);
   const own = hostPlace('system').roots.find(isIn);
@@ -109,13 +111,17 @@ export async function checkBackupChange({ place }: Pick<StoredCluster, 'place'>,
     throw badInput(`Nodes in the system place cannot see ${hidden}.`, 'Choose a folder outside it.');
 }
 
-/** They would ignore a session token, and refuse all their duties for an address without a path. */
+/** They would ignore a session token or server-side encryption, and refuse all their duties for an address without a path. */
 function checkForOlderNodes({ name }: StoredCluster, { store, sessionToken }: BackupChange): void {
   const hasNoPath = store?.kind === 's3' && new URL(store.url).pathname === '/';
-  if (!hasNoPath && sessionToken === undefined) return;
+  const feature =
+    (hasNoPath && 'an address without a path') ||
+    (sessionToken !== undefined && 'session tokens') ||
+    (store?.kind === 's3' && store.sse && 'server-side encryption');
+  if (!feature) return;
   throw new FailureError({
     kind: 'badInput',
-    message: `The nodes of ${name} run another release, which may not know ${hasNoPath ? 'an address without a path' : 'session tokens'}.`,
+    message: `The nodes of ${name} run another release, which may not know ${feature}.`,
     nextStep: 'Apply the plan first, which upgrades them. Nothing was changed.',
     remedies: [{ kind: 'applyPlan', cluster: name }],
   });
