@@ -17,7 +17,7 @@ import {
 } from '../contract/backup-jobs.ts';
 import type { BackupNote } from '../contract/backups.ts';
 import { parseGenerationId } from '../contract/generation.ts';
-import { type Piece, pieceFolderOf, pieceName, readPieceName } from '../contract/pieces.ts';
+import { type Piece, pieceFolderOf, pieceName } from '../contract/pieces.ts';
 import type { StoreEnds } from '../contract/shipping.ts';
 import type { ChainCheck } from '../contract/verification.ts';
 import { formatDuration } from '../contract/wording.ts';
@@ -27,7 +27,7 @@ import { ask, written } from './exchange.ts';
 import { FolderStore, unfinishedOf } from './folder-store.ts';
 import { firstLine, upToEnd } from './job-input.ts';
 import { endsIn, prunePieces, pruneReceipts, putPiece } from './piece-jobs.ts';
-import { readMany } from './read-many.ts';
+import { listPieces, readMany } from './read-many.ts';
 import { keyIdOf } from './receipts.ts';
 import { expiredOf } from './retention.ts';
 import { type Bytes, listingOf, notedIn, prune, putBackup, type Store, verify } from './store.ts';
@@ -135,6 +135,7 @@ async function carryOut(
       if (job.store.kind === 'folder') await deviceOf(job.store.path);
       return print(await checkChain(watched(await storeOf(job.store, onProgress)), job));
     case 'list':
+      if (job.store.kind === 'folder') await deviceOf(job.store.path);
       for (const note of await listingOf(watched(await storeOf(job.store, onProgress)), job.clusterId))
         await print(note);
       return;
@@ -143,9 +144,8 @@ async function carryOut(
         await written(process.stdout, piece);
       return;
     case 'listPieces': {
-      const names = await watched(await storeOf(job.store, onProgress)).namesIn(pieceFolderOf(job.clusterId));
-      const lines = names.filter((name) => readPieceName(name) !== null).map((name) => `${name}\n`);
-      return written(process.stdout, Buffer.from(lines.join('')));
+      const store = watched(await storeOf(job.store, onProgress));
+      return written(process.stdout, Buffer.from(await listPieces(store, job)));
     }
     case 'readPieces':
       for await (const bytes of readMany(watched(await storeOf(job.store, onProgress)), job.names))

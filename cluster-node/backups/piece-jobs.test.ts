@@ -10,7 +10,7 @@ import { FileStreamReader } from '../formats/file-stream.ts';
 import { FolderStore } from './folder-store.ts';
 import { upToEnd } from './job-input.ts';
 import { endsIn, prunePieces, putPiece } from './piece-jobs.ts';
-import { readMany } from './read-many.ts';
+import { listPieces, readMany } from './read-many.ts';
 import { S3Store } from './s3-store.ts';
 import { S3_LOGIN, StrictS3 } from './s3-under-test.ts';
 import { putBackup, sizeOf, type Store } from './store.ts';
@@ -86,6 +86,13 @@ describe.for([
       'not given all',
     );
     expect(await store.namesIn(FOLDER)).toEqual([]);
+  });
+
+  it('lists the sizes of segments only on request, because earlier consoles do not read them', async () => {
+    const [store, name] = [await open(), nameOf(1, 2)];
+    for (const one of [name, `${name}.copy`]) await store.write(one, bytes);
+    expect(await listPieces(store, { clusterId: CLUSTER })).toBe(`${name}\n`);
+    expect(await listPieces(store, { clusterId: CLUSTER, withSizes: true })).toBe(`${name} 5\n`);
   });
 
   it('reads many pieces in order, up to the first that is missing', async () => {

@@ -78,7 +78,9 @@ export class StrictS3 {
       .filter((key) => key.startsWith(prefix) && !key.includes('/', prefix.length) && key > after)
       .sort();
     const page = keys.slice(0, KEYS_IN_PAGE);
-    const contents = page.map((key) => `<Contents><Key>${key}</Key></Contents>`).join('');
+    const contents = page
+      .map((key) => `<Contents><Key>${key}</Key><Size>${this.objects.get(key)?.length}</Size></Contents>`)
+      .join('');
     const more = `<IsTruncated>true</IsTruncated><NextContinuationToken>&amp;+=${page.at(-1)}</NextContinuationToken>`;
     return [200, `<ListBucketResult>${contents}${keys.length > page.length ? more : ''}</ListBucketResult>`];
   }

@@ -145,8 +145,13 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('list'), store: reachedStoreSchema, clusterId: z.string().nullable() }),
   /** Prints a backup. */
   z.object({ kind: z.literal('read'), store: reachedStoreSchema, name: backupNoteSchema.shape.name }),
-  /** Prints the name of one of the cluster's pieces on each line. */
-  z.object({ kind: z.literal('listPieces'), store: reachedStoreSchema, clusterId: backupNoteSchema.shape.clusterId }),
+  /** Prints the cluster's pieces as formats/piece-listing.ts says. Earlier releases neither print nor read sizes. */
+  z.object({
+    kind: z.literal('listPieces'),
+    store: reachedStoreSchema,
+    clusterId: backupNoteSchema.shape.clusterId,
+    withSizes: z.boolean().optional(),
+  }),
   /** Prints the pieces as formats/file-stream.ts says. It fails at the first that it cannot read, after all before it. */
   z.object({ kind: z.literal('readPieces'), store: reachedStoreSchema, names: z.array(pieceNameSchema) }),
 ]);

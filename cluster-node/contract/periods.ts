@@ -61,8 +61,11 @@ function rowAfter<T extends Piece>({ slot, createdAtUnixMs }: Base, ordered: rea
   return row;
 }
 
+/** A piece with a flaw continues no period, but shows that the log went on. */
+type FoundPiece = Piece & { readonly flaw?: string };
+
 /** The backups and pieces may be of several clusters, and may be given twice. */
-export function restorableOf(backups: readonly Base[], pieces: readonly Piece[]): Restorable {
+export function restorableOf(backups: readonly Base[], pieces: readonly FoundPiece[]): Restorable {
   const piecesOf = Map.groupBy(pieces, ({ generationId }) => generationId);
   const all = [...Map.groupBy(backups, ({ generationId }) => generationId)]
     .flatMap(([id, own]) => (id === undefined ? [] : periodsOf(id, own, inOrder(piecesOf.get(id) ?? []))))
@@ -79,9 +82,10 @@ export function restorableOf(backups: readonly Base[], pieces: readonly Piece[])
 }
 
 /** `isOpen`: the store has pieces of later slots, which the period does not reach. */
-function periodsOf(generationId: string, backups: readonly Base[], ordered: readonly Piece[]) {
+function periodsOf(generationId: string, backups: readonly Base[], ordered: readonly FoundPiece[]) {
   const { clusterId, number: generation } = parseGenerationId(generationId);
   const periods: (Period & { isOpen: boolean })[] = [];
+  const intact = ordered.filter(({ flaw }) => flaw === undefined);
   let reachedSlot = -1;
   for (const backup of backups.toSorted(
     (a, b) => (a.slot ?? 0) - (b.slot ?? 0) || a.createdAtUnixMs - b.createdAtUnixMs,
@@ -93,8 +97,8 @@ function periodsOf(generationId: string, backups: readonly Base[], ordered: read
       if (slot === reachedSlot && createdAtUnixMs > current.to.atUnixMs) current.to = from;
       continue;
     }
-    const last = rowAfter(backup, ordered).at(-1);
-    if (last === undefined) continue;
+    if (rowAfter(backup, ordered).length === 0) continue;
+    const last = rowAfter(backup, intact).at(-1) ?? { lastSlot: slot, untilUnixMs: createdAtUnixMs, revision };
     reachedSlot = last.lastSlot;
     const to = { atUnixMs: Math.max(last.untilUnixMs, createdAtUnixMs), revision: last.revision };
     const isOpen = reachedSlot < (ordered.at(-1)?.lastSlot ?? 0);

@@ -58,8 +58,3 @@ export function readPieceName(name: string): NamedPiece | null {
   const isEncrypted = age !== undefined;
   return { name, generationId, firstSlot, lastSlot, revision: Number(revision), untilUnixMs, isEncrypted };
 }
-
-/** The pieces among lines of names. */
-export function piecesIn(lines: string): NamedPiece[] {
-  return lines.split('\n').flatMap((line) => readPieceName(line) ?? []);
-}

@@ -45,6 +45,12 @@ export class PieceError extends Error {
   }
 }
 
+/** The size of this piece if all its entries were empty. */
+export function minPieceBytes({ generationId, firstSlot, lastSlot, revision, untilUnixMs }: Piece): number {
+  const head = JSON.stringify({ generationId, firstSlot, lastSlot, revision, untilUnixMs, checksum: 0 });
+  return MAGIC.length + head.length + RECORD_HEADER_BYTES * (lastSlot - firstSlot + 2);
+}
+
 const checkOf = (digest: number, slot: number, headDigest: number) =>
   (digest ^ Math.imul(slot, 0x9e3779b1) ^ headDigest) >>> 0;
 

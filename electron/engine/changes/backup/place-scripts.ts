@@ -1,7 +1,7 @@
 /** Scripts that list and read scheduled backups through a host. */
 import { posix } from 'node:path';
-import { type BackupJob, jobLine } from '../../../../cluster-node/contract/backup-jobs.ts';
-import { type BackupNote, NOTE_ENDING, noteIn } from '../../../../cluster-node/contract/backups.ts';
+import { type BackupJob, jobLine, type UnreadNote } from '../../../../cluster-node/contract/backup-jobs.ts';
+import { type BackupNote, NOTE_ENDING, noteIn, readBackupName } from '../../../../cluster-node/contract/backups.ts';
 import { SYSTEM_USER } from '../../../../cluster-node/contract/host-layout.ts';
 import { pieceFolderOf } from '../../../../cluster-node/contract/pieces.ts';
 import { noOutput, type ReadingScript, type Shell } from '../../hosts/port/script.ts';
@@ -14,6 +14,7 @@ export const READ_LIMITS = { patienceMs: limitMs.script };
 /** Exit code of `timeout`. The host ends a listing itself, or each one would leave a process in a mount that hangs. */
 export const FOLDER_HANGS = 124;
 const HANGS_AFTER_SECONDS = 15;
+const MAX_LISTING_SECONDS = 600;
 
 export const notesOf = (lines: string): BackupNote[] => lines.split('\n').flatMap((line) => noteIn(line) ?? []);
 
@@ -26,7 +27,10 @@ interface AtPath {
 }
 
 /** `clusterId` null: of all clusters. */
-export const listBackups: ReadingScript<AtPath & { clusterId: string | null; mayBeMissing: boolean }, BackupNote[]> = {
+export const listBackups: ReadingScript<
+  AtPath & { clusterId: string | null; mayBeMissing: boolean },
+  (BackupNote | UnreadNote)[]
+> = {
   name: 'listBackups',
   effect: 'reads',
   limits: LIST_LIMITS,
@@ -36,23 +40,36 @@ export const listBackups: ReadingScript<AtPath & { clusterId: string | null; may
       ...(mayBeMissing ? [`[ -e ${shellQuote(path)} ] || exit 0`] : []),
       ...enter(at),
       'ls > /dev/null || exit 1',
-      `for note in *.${clusterId ?? 'c-*'}.*.backup*${NOTE_ENDING}; do plain "$note" && plain "\${note%${NOTE_ENDING}}" || continue`,
-      'show "$note" bs=4096 count=1 || [ ! -e "$note" ] || exit 1; echo; done',
+      `for note in *.${clusterId ?? 'c-*'}.*.backup*${NOTE_ENDING}; do name=\${note%${NOTE_ENDING}}`,
+      'plain "$note" && plain "$name" || continue',
+      '[ -r "$note" ] && [ -r "$name" ] || { echo "$name unreadable"; continue; }',
+      'if show "$note" bs=4096 count=1; then echo; echo "$name"; else [ ! -e "$note" ] || exit 1; fi; done',
     ].join('; ');
     return commandOf(endedIfHanging(script), asNode);
   },
-  read: notesOf,
+  read: (stdout) => {
+    const notes = notesOf(stdout);
+    const unread = stdout.split('\n').flatMap((line) => {
+      const [name = '', unreadable] = line.split(' ');
+      if (readBackupName(name) === null || notes.some((note) => note.name === name)) return [];
+      return { unread: name, reason: unreadable ? 'permission denied' : `the note ${name}${NOTE_ENDING} is damaged` };
+    });
+    return [...notes, ...unread];
+  },
 };
 
-/** Writes the names of the cluster's pieces to `stdoutTo`, and those of other files in their folder. */
+/** Lists the directory of the cluster's segments to `stdoutTo`, as formats/piece-listing.ts says. */
 export const listPieceFiles: ReadingScript<AtPath & { clusterId: string }, void> = {
   name: 'listPieces',
   effect: 'reads',
   limits: LIST_LIMITS,
   shell: (at) => {
     const folder = shellQuote(pieceFolderOf(at.clusterId));
-    const lines = [...enter(at), `[ -e ${folder} ] || exit 0`, `exec find ${folder} -maxdepth 1 -type f`];
-    return commandOf(endedIfHanging(lines.join('; ')), at.asNode);
+    const probe = endedIfHanging([...enter(at), `[ ! -e ${folder} ] || ls -f ${folder} > /dev/null`].join('; '));
+    const print = String.raw`\( -readable -printf '%p %s\n' -o -printf '%p %s unreadable\n' \)`;
+    // Sizes and permissions cost NFS a round trip for each file, so only the probe has the short time limit.
+    const find = `exec timeout ${MAX_LISTING_SECONDS} find ${folder} -ignore_readdir_race -maxdepth 1 -type f ${print}`;
+    return commandOf([`(${probe}) || exit`, ...enter(at), `[ -e ${folder} ] || exit 0`, find].join('; '), at.asNode);
   },
   read: noOutput,
 };
@@ -66,6 +83,7 @@ export const readPieceFiles: ReadingScript<AtPath & { names: readonly string[] }
     const lines = [
       ...enter({ ...at, path: posix.join(at.path, posix.dirname(at.names[0] ?? '')) }),
       'while read -r name; do plain "$name" || { echo "$name is missing, or is not a plain file" >&2; exit 1; }',
+      '[ -r "$name" ] || { echo "permission denied" >&2; exit 1; }',
       '[ ! -s "$name" ] || { stat -c %s "$name" && show "$name" bs=256K; } || exit 1; echo 0; done',
     ];
     const stdin = at.names.map((name) => `${posix.basename(name)}\n`).join('');
@@ -115,8 +133,10 @@ export const backupJob: ReadingScript<{ runtime: string; release: string; job: B
 function enter({ path, isHomePlace }: AtPath): string[] {
   const folder = shellQuote(posix.resolve('/', path));
   const refuse = 'echo "a link leads to $PWD, and root follows none; give that path if you mean it" >&2; exit 1';
+  // Each shell has its own words for a failed `cd`, and dash gives no cause.
+  const explain = `cause=$(LC_ALL=C ls -d ${folder}/. 2>&1); echo "the directory cannot be opened (\${cause##*: }); check its mount and permissions" >&2`;
   return [
-    `cd -P ${folder} || exit 1`,
+    `cd -P ${folder} 2> /dev/null || { ${explain}; exit 1; }`,
     ...(isHomePlace ? [] : [`[ "$(id -u)" != 0 ] || [ "$PWD" = ${folder} ] || { ${refuse}; }`]),
     'plain() { [ ! -L "$1" ] && [ -f "$1" ]; }',
     'show() { file=$1; shift; dd if="$file" iflag=nofollow,nonblock,fullblock status=none "$@"; }',

@@ -14,7 +14,7 @@ import {
 } from '../../../../cluster-node/contract/backup-jobs.ts';
 import type { BackupNote } from '../../../../cluster-node/contract/backups.ts';
 import { hostPlace, type PlaceName } from '../../../../cluster-node/contract/host-layout.ts';
-import { type NamedPiece, piecesIn } from '../../../../cluster-node/contract/pieces.ts';
+import { type ListedPiece, listedPiecesIn } from '../../../../cluster-node/formats/piece-listing.ts';
 import type { ScheduledBackup } from '../../../contract/scheduled-backups.ts';
 import type { Login } from '../../hosts/port/transport.ts';
 import type { LiveContext } from '../../monitoring/live/context.ts';
@@ -40,7 +40,8 @@ export interface BackupPlace extends Copy {
   /** null: of all clusters. */
   list(clusterId: string | null): Promise<(BackupNote | UnreadNote)[]>;
   read(name: string, toPath: string, signal?: AbortSignal): Promise<void>;
-  listPieces(clusterId: string): Promise<NamedPiece[]>;
+  /** Without `withSizes`, flaws may go unnoticed. That is faster, and enough for a caller that reads the files. */
+  listPieces(clusterId: string, options?: { withSizes: boolean }): Promise<ListedPiece[]>;
   /** Writes one cluster's pieces into a file, as formats/file-stream.ts says. */
   readPieces(names: readonly string[], toPath: string, signal?: AbortSignal): Promise<void>;
 }
@@ -60,6 +61,25 @@ export async function firstThatWorks<T>(attempts: readonly (() => Promise<T>)[])
   throw errors[0];
 }
 
+/** Like `firstThatWorks`, but goes on while a listing has unreadable files. Returns the listing with the fewest. */
+async function mostReadable<T>(
+  attempts: readonly (() => Promise<T[]>)[],
+  isUnread: (file: T) => boolean,
+): Promise<T[]> {
+  const partial: T[][] = [];
+  const complete = attempts.map((attempt) => async () => {
+    const files = await attempt();
+    if (!files.some(isUnread)) return files;
+    partial.push(files);
+    throw new Error('some files are unreadable');
+  });
+  return firstThatWorks(complete).catch((error: unknown) => {
+    const [best] = partial.sort((a, b) => a.filter(isUnread).length - b.filter(isUnread).length);
+    if (best === undefined) throw error;
+    return best;
+  });
+}
+
 async function logIn({ port }: LiveContext, { hostId }: StoredHost, asRoot: boolean): Promise<Login> {
   await port.connect({ hostId, asRoot });
   return { hostId, asRoot };
@@ -76,26 +96,27 @@ interface HostFolder {
 /** It needs no program of Synod on the host. */
 export function folderOnHost(parts: LiveContext, { kind, host, path, place }: HostFolder): BackupPlace {
   const isHomePlace = place === 'home';
-  const run = <T>(work: (login: Login, asNode: boolean) => Promise<T>) => {
+  const asEachUser = <T>(work: (login: Login, asNode: boolean) => Promise<T>) => {
     const as = (who: 'login' | 'root' | 'node') => async () =>
       work(await logIn(parts, host, who !== 'login'), who === 'node');
     const mayBeSystem = place === null ? host.facts?.privilege !== 'none' : place === 'system';
-    return firstThatWorks([
-      ...(place === 'system' ? [] : [as('login')]),
-      ...(mayBeSystem ? [as('root'), as('node')] : []),
-    ]);
+    return [...(place === 'system' ? [] : [as('login')]), ...(mayBeSystem ? [as('root'), as('node')] : [])];
   };
+  const run = (work: (login: Login, asNode: boolean) => Promise<void>) => firstThatWorks(asEachUser(work));
   return {
     kind,
     host: host.name,
     location: `${host.name}:${path}`,
     list: (clusterId) =>
-      run((login, asNode) =>
-        parts.port.read(
-          listBackups,
-          { path, asNode, isHomePlace, clusterId, mayBeMissing: kind === 'host' },
-          { login },
+      mostReadable(
+        asEachUser((login, asNode) =>
+          parts.port.read(
+            listBackups,
+            { path, asNode, isHomePlace, clusterId, mayBeMissing: kind === 'host' },
+            { login },
+          ),
         ),
+        (note) => 'unread' in note,
       ),
     read: (name, toPath, signal) =>
       run((login, asNode) =>
@@ -108,10 +129,15 @@ export function folderOnHost(parts: LiveContext, { kind, host, path, place }: Ho
         ),
       ),
     listPieces: (clusterId) =>
-      run(async (login, asNode) => {
-        const at = { path, asNode, isHomePlace, clusterId };
-        return piecesIn(await collected((stdoutTo) => parts.port.read(listPieceFiles, at, { login, stdoutTo })));
-      }),
+      mostReadable(
+        asEachUser(async (login, asNode) => {
+          const at = { path, asNode, isHomePlace, clusterId };
+          return listedPiecesIn(
+            await collected((stdoutTo) => parts.port.read(listPieceFiles, at, { login, stdoutTo })),
+          );
+        }),
+        ({ flaw }) => flaw === 'unreadable',
+      ),
     readPieces: (names, toPath, signal) =>
       run((login, asNode) =>
         into(toPath, (stdoutTo) =>
@@ -154,8 +180,10 @@ export function storePlace(
       }),
     read: (name, toPath, signal) =>
       run((way) => into(toPath, (file) => way({ kind: 'read', store, name }, file), signal)),
-    listPieces: (clusterId) =>
-      run(async (way) => piecesIn(await collected((to) => way({ kind: 'listPieces', store, clusterId }, to)))),
+    listPieces: (clusterId, options) =>
+      run(async (way) =>
+        listedPiecesIn(await collected((to) => way({ kind: 'listPieces', store, clusterId, ...options }, to))),
+      ),
     readPieces: (names, toPath, signal) =>
       run((way) => into(toPath, (file) => way({ kind: 'readPieces', store, names: [...names] }, file), signal)),
   };

@@ -9,7 +9,8 @@ import { BACKUP_FOLDER, type BackupNote, s3StoreSchema } from '../../../../clust
 import type { DutiesFile } from '../../../../cluster-node/contract/duties.ts';
 import { dataDirOn, hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import { restorableOf } from '../../../../cluster-node/contract/periods.ts';
-import { type NamedPiece, pieceFolderOf } from '../../../../cluster-node/contract/pieces.ts';
+import { pieceFolderOf } from '../../../../cluster-node/contract/pieces.ts';
+import { bestCopiesOf, type ListedPiece } from '../../../../cluster-node/formats/piece-listing.ts';
 import { isLocalPath } from '../../../contract/local-paths.ts';
 import {
   type S3Login,
@@ -22,6 +23,9 @@ import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { type BackupPlace, folderOnHost, storePlace } from './places.ts';
 import { adviceFor } from './store-advice.ts';
+
+/** Only the newest unusable segments are named. The gaps show the effect of all of them. */
+const MAX_NAMED_SEGMENTS = 3;
 
 export interface ScheduledParts extends LiveContext {
   readonly dutiesOf: (clusterId: string) => Promise<DutiesFile | null>;
@@ -81,7 +85,7 @@ export interface Listing {
   readonly lack?: StoreLack | undefined;
   readonly unread?: readonly UnreadNote[];
   /** Only after `withPieces`. */
-  readonly pieces?: readonly NamedPiece[];
+  readonly pieces?: readonly ListedPiece[];
 }
 
 export function listEach(places: readonly BackupPlace[], clusterId: string | null): Promise<Listing[]> {
@@ -101,28 +105,49 @@ export function listEach(places: readonly BackupPlace[], clusterId: string | nul
 }
 
 /** Adds the pieces that may continue the stores' backups. Those that cannot be listed count as unread. */
-export function withPieces(listings: readonly Listing[]): Promise<Listing[]> {
-  // Hosts that see the same backups share the folder, and weeks of pieces are megabytes of names.
-  const namesIn = ({ notes }: Listing) =>
-    notes
-      .map(({ name }) => name)
-      .sort()
-      .join();
-  const stores = listings.filter(({ place }) => place.kind !== 'host');
-  const distinct = new Set([...Map.groupBy(stores, namesIn).values()].map(([first]) => first));
-  return Promise.all(listings.map(async (one) => (distinct.has(one) ? { ...one, ...(await piecesOf(one)) } : one)));
+export async function withPieces(listings: readonly Listing[]): Promise<Listing[]> {
+  const stores = listings.filter(({ place, reason }) => place.kind !== 'host' && reason === null);
+  const continued = stores.flatMap(({ notes }) => notes).filter(({ slot }) => slot !== undefined);
+  const clusterIds = new Set(continued.map(({ clusterId }) => clusterId));
+  const listed = new Map<Listing, Listing>();
+  // Hosts that see the same backups share the directory, and weeks of segments are megabytes of names.
+  // So the next host is asked only if the one before it could not read everything.
+  const listShared = async (sharing: readonly Listing[]) => {
+    for (const one of sharing) {
+      const { pieces, failed } = await piecesOf(one.place, clusterIds);
+      listed.set(one, { ...one, pieces, unread: [...(one.unread ?? []), ...failed] });
+      if (failed.length === 0 && !pieces.some(({ flaw }) => flaw === 'unreadable')) return;
+    }
+  };
+  await Promise.all([...Map.groupBy(stores, (one) => backupNamesIn(one).sort().join()).values()].map(listShared));
+  return listings.map((one) => listed.get(one) ?? one);
 }
 
-async function piecesOf({ place, notes, unread = [] }: Listing): Promise<Pick<Listing, 'pieces' | 'unread'>> {
-  const pieces: NamedPiece[][] = [];
+/** Includes the backups that cannot be read there. */
+function backupNamesIn({ notes, unread = [] }: Listing): string[] {
+  return [...notes.map(({ name }) => name), ...unread.map((one) => one.unread)];
+}
+
+/** The files that no host could read. On a share, each host may be able to read only its own. */
+export function unreadIn(listings: readonly Listing[]): (UnreadNote & { readonly place: BackupPlace })[] {
+  const keyOf = (place: BackupPlace, name: string) => (place.kind === 'host' ? `${place.location}/${name}` : name);
+  const read = new Set(listings.flatMap(({ place, notes }) => notes.map(({ name }) => keyOf(place, name))));
+  const all = listings.flatMap(({ place, unread = [] }) => unread.map((one) => ({ ...one, place })));
+  return [...Map.groupBy(all, ({ place, unread }) => keyOf(place, unread))].flatMap(([key, copies]) =>
+    read.has(key) ? [] : copies.slice(0, 1),
+  );
+}
+
+async function piecesOf(place: BackupPlace, clusterIds: Iterable<string>) {
+  const pieces: ListedPiece[][] = [];
   const failed: UnreadNote[] = [];
-  for (const clusterId of new Set(notes.filter(({ slot }) => slot !== undefined).map((note) => note.clusterId)))
+  for (const clusterId of clusterIds)
     try {
-      pieces.push(await place.listPieces(clusterId));
+      pieces.push(await place.listPieces(clusterId, { withSizes: true }));
     } catch (error) {
       failed.push({ unread: pieceFolderOf(clusterId), reason: reasonOf(error) });
     }
-  return { pieces: pieces.flat(), unread: [...unread, ...failed] };
+  return { pieces: pieces.flat(), failed };
 }
 
 export function reasonOf(error: unknown): string {
@@ -139,24 +164,35 @@ export function gathered(listings: readonly Listing[]): ScheduledBackups {
       const known = byName.get(note.name) ?? { ...note, path: copy.location, copies: [] };
       byName.set(note.name, { ...known, copies: [...known.copies, copy] });
     }
+  const segments = bestCopiesOf(listings.flatMap(({ place, pieces = [] }) => pieces.map((one) => ({ ...one, place }))));
+  const flawed = segments.filter(({ flaw }) => flaw).sort((a, b) => b.untilUnixMs - a.untilUnixMs);
   return {
     backups: [...byName.values()].sort((a, b) => b.createdAtUnixMs - a.createdAtUnixMs),
-    unknown: listings.flatMap(({ place, reason, unread = [] }) =>
-      reason === null
-        ? unread.map((one) => ({ place: `${place.location}/${one.unread}`, reason: one.reason }))
-        : [{ place: place.location, reason }],
-    ),
+    unknown: [
+      ...listings.flatMap(({ place, reason }) => (reason === null ? [] : { place: place.location, reason })),
+      ...unreadIn(listings).map(({ place, unread, reason }) => ({ place: `${place.location}/${unread}`, reason })),
+      ...flawed.slice(0, MAX_NAMED_SEGMENTS).map(({ place, name, flaw }) => ({
+        place: `${place.location}/${name}`,
+        reason: flaw === 'truncated' ? 'it is empty or truncated' : 'permission denied',
+      })),
+    ],
     ...restorableOf(
       listings.flatMap(({ place, notes }) => (place.kind === 'host' ? [] : notes)),
-      listings.flatMap(({ pieces = [] }) => pieces),
+      segments,
     ),
   };
+}
+
+/** Why nothing at all could be read. undefined: a backup was read, or the destination is empty. */
+export function failureOfAll(listings: readonly Listing[]): Pick<Listing, 'place' | 'reason' | 'lack'> | undefined {
+  if (listings.every(({ reason }) => reason !== null)) return listings[0];
+  return listings.some(({ notes }) => notes.length > 0) ? undefined : unreadIn(listings)[0];
 }
 
 /** Throws FailureError `folderNotRead`, and those of `placeAt`. */
 export async function listAt(parts: ScheduledParts, location: string, login?: S3Login): Promise<ScheduledBackups> {
   const listings = await listEach([placeAt(parts, location, login)], null);
-  const failed = listings.find(({ reason }) => reason !== null);
+  const failed = failureOfAll(listings);
   if (failed === undefined) return gathered(await withPieces(listings));
   throw new FailureError({
     kind: 'folderNotRead',

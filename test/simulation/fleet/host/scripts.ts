@@ -92,7 +92,7 @@ export const simulatedScripts: Readonly<Record<ScriptName, SimulatedScript>> = {
     if (bootId === host.bootId) host.reboot();
   }),
   listBackups: simulated(listBackups, ({ files }, { path, clusterId, mayBeMissing }) => {
-    if (!files.isFolder(path) && !mayBeMissing) throw new ScriptExit(1, `sh: cd: can't cd to ${path}`);
+    if (!files.isFolder(path) && !mayBeMissing) throw new ScriptExit(1, 'the directory cannot be opened');
     return files
       .list(path)
       .filter((name) => name.includes(clusterId === null ? '.c-' : `.${clusterId}.`))
@@ -100,12 +100,12 @@ export const simulatedScripts: Readonly<Record<ScriptName, SimulatedScript>> = {
   }),
   readBackup: simulated(readBackupFile, (run, { path }) => printFile(run, path)),
   listPieces: simulated(listPieceFiles, ({ files, print }, { path, clusterId }) => {
-    if (!files.isFolder(path)) throw new ScriptExit(1, `sh: cd: can't cd to ${path}`);
+    if (!files.isFolder(path)) throw new ScriptExit(1, 'the directory cannot be opened');
     const folder = pieceFolderOf(clusterId);
     print(
       files
         .list(`${path}/${folder}`)
-        .map((name) => `${folder}/${name}\n`)
+        .map((name) => `${folder}/${name} ${files.read(`${path}/${folder}/${name}`)?.length}\n`)
         .join(''),
     );
   }),

@@ -30,8 +30,15 @@ describe.skipIf(process.platform !== 'linux')('reading backups on a host', () =>
 
   it('follows no link to a file', () => {
     const listed = run(listBackups.shell({ path: folder, asNode: false, clusterId: null, mayBeMissing: false }));
-    expect(listed).toMatchObject({ status: 0, stdout: 'a.c-1.1.backup.json\n' });
+    expect(listed).toMatchObject({ status: 0, stdout: 'a.c-1.1.backup.json\na.c-1.1.backup\n' });
     expect(read('a.c-1.3.backup')).toMatchObject({ status: 1, stdout: '' });
+  });
+
+  it('says why a directory cannot be opened', () => {
+    const at = { path: join(folder, 'missing'), asNode: false, clusterId: 'c-1', mayBeMissing: false };
+    const stderr = 'the directory cannot be opened (No such file or directory); check its mount and permissions\n';
+    for (const script of [listBackups, listPieceFiles])
+      expect(run(script.shell(at))).toMatchObject({ status: 1, stderr });
   });
 
   it('lists pieces, and reads many up to the first that is no plain file', () => {
@@ -42,7 +49,7 @@ describe.skipIf(process.platform !== 'linux')('reading backups on a host', () =>
     writeFileSync(join(folder, 'c-1.log/a'), '12\n3');
     writeFileSync(join(folder, 'c-1.log/empty'), '');
     symlinkSync('../secret', join(folder, 'c-1.log/link'));
-    expect(list().stdout.split('\n').sort()).toEqual(['', 'c-1.log/a', 'c-1.log/empty']);
+    expect(list().stdout.split('\n').sort()).toEqual(['', 'c-1.log/a 4', 'c-1.log/empty 0']);
     const names = ['a', 'empty', 'a', 'link', 'a'].map((name) => `c-1.log/${name}`);
     const { status, stdout } = run(readPieceFiles.shell({ ...at, names }));
     const parts = new FileStreamReader().add(Buffer.from(stdout)).map((part) => part && Buffer.from(part).toString());

@@ -10,7 +10,7 @@ import { notesIn } from '../../../../cluster-node/backups/store.ts';
 import { SENDER_VARIABLE } from '../../../../cluster-node/contract/backup-jobs.ts';
 import { dutiesText } from '../../../../cluster-node/contract/duties.ts';
 import { piecesAfter } from '../../../../cluster-node/contract/periods.ts';
-import { piecesIn } from '../../../../cluster-node/contract/pieces.ts';
+import { listedPiecesIn } from '../../../../cluster-node/formats/piece-listing.ts';
 import { BACKUP_MAGIC } from '../../../../cluster-node/formats/backup-format.ts';
 import { PieceReader } from '../../../../cluster-node/formats/piece-format.ts';
 import { machineOfSeed } from '../../../../cluster-node/runtime/birth/seed-content.ts';
@@ -48,7 +48,7 @@ test.skipIf(!existsSync('/usr/bin/age'))(
       node.startsWith = ['env', `${SENDER_VARIABLE}=${at('send.sock')}`];
     }
     const store = new FolderStore(at('store'));
-    const pieces = async () => piecesIn((await store.namesIn(`${CLUSTER}.log`)).join('\n'));
+    const pieces = async () => listedPiecesIn((await store.namesIn(`${CLUSTER}.log`)).join('\n'));
 
     const leader = await cluster.begin();
     await until('the first piece', async () => (await pieces()).length > 0, 60_000);

@@ -1,20 +1,29 @@
 /** Finds the store and the cluster that a request means, and lists what the store has of that cluster. */
 import { type BackupNote, locationOf, readBackupName } from '../../../../../cluster-node/contract/backups.ts';
-import type { NamedPiece } from '../../../../../cluster-node/contract/pieces.ts';
 import { listed } from '../../../../../cluster-node/contract/wording.ts';
+import { bestCopiesOf, type ListedPiece } from '../../../../../cluster-node/formats/piece-listing.ts';
 import type { ReplayRequest } from '../../../../contract/restore.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import { utcTime } from '../../../state/failures/pure/wording.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import type { BackupPlace } from '../../backup/places.ts';
-import { listEach, placeAt, placesOf, reasonOf, type ScheduledParts } from '../../backup/scheduled.ts';
+import {
+  failureOfAll,
+  type Listing,
+  listEach,
+  placeAt,
+  placesOf,
+  reasonOf,
+  type ScheduledParts,
+  unreadIn,
+} from '../../backup/scheduled.ts';
 import { adviceFor } from '../../backup/store-advice.ts';
 import { generationAt, type Holdings } from './pure/route.ts';
 
 /** Hosts need not share a folder, so a store may be in several places, and a file in each of them. */
 export type Placed<T> = T & { readonly place: BackupPlace };
 
-export interface Stored extends Holdings<Placed<BackupNote>, Placed<NamedPiece>> {
+export interface Stored extends Holdings<Placed<BackupNote>, Placed<ListedPiece>> {
   readonly clusterName: string;
   readonly location: string;
   /** Sentences on the places that could not be read. */
@@ -33,20 +42,11 @@ export async function findStored(parts: ScheduledParts, given: ReplayRequest): P
   const request = withoutBackupName(given);
   const store = await storeOf(parts, request);
   const listings = await listEach(store.places, null);
-  const [failed, read] = [listings.filter((one) => one.reason !== null), listings.filter((one) => one.reason === null)];
-  const [first] = failed;
-  if (first !== undefined && read.length === 0)
-    throw notRead(first.place, first.reason ?? '', adviceFor(first.lack, store.owner?.name));
-  const notes = read.flatMap(({ place, notes: found }) => found.map((note) => ({ ...note, place })));
-  const unknown = failed.map(
-    ({ place, reason }) => `${place.location} could not be read, and may have more: ${reason}.`,
-  );
+  const failed = failureOfAll(listings);
+  if (failed !== undefined) throw notRead(failed.place, failed.reason ?? '', adviceFor(failed.lack, store.owner?.name));
+  const notes = listings.flatMap(({ place, notes: found }) => found.map((note) => ({ ...note, place })));
   const candidates = await Promise.all(
-    clustersMeant(parts, { request, store, notes }).map(async (backups): Promise<Stored> => {
-      const [{ clusterId, clusterName }] = backups;
-      const pieces = await Promise.all(read.map(({ place }) => piecesAt(place, clusterId)));
-      return { clusterName, location: store.location, backups, pieces: pieces.flat(), unknown };
-    }),
+    clustersMeant(parts, { request, store, notes }).map((backups) => storedOf(store, backups, listings)),
   );
   // A cluster that was restored after the loss of its hosts often has the name and the store of the lost one.
   const fitting = candidates.filter((one) => candidates.length === 1 || generationAt(request.target, one).length > 0);
@@ -127,11 +127,34 @@ function clustersMeant(
   });
 }
 
-async function piecesAt(place: BackupPlace, clusterId: string): Promise<Placed<NamedPiece>[]> {
-  const pieces = await place.listPieces(clusterId).catch((error: unknown) => {
-    throw notRead(place, reasonOf(error));
-  });
-  return pieces.map((piece) => ({ ...piece, place }));
+/** Adds the cluster's segments, each with the hosts that can read it. One host that can list them is enough. */
+async function storedOf({ location }: Store, backups: Backups, ofBackups: readonly Listing[]): Promise<Stored> {
+  const [{ clusterId, clusterName }] = backups;
+  const listings = await Promise.all(
+    ofBackups.map(async (one): Promise<Listing> => {
+      try {
+        return one.reason === null ? { ...one, pieces: await one.place.listPieces(clusterId) } : one;
+      } catch (error) {
+        return { ...one, reason: reasonOf(error) };
+      }
+    }),
+  );
+  const failed = failureOfAll(listings);
+  if (failed !== undefined) throw notRead(failed.place, failed.reason ?? '');
+  const isNewest = (name: string) => {
+    const named = readBackupName(name);
+    return named?.clusterId === clusterId && backups.every((one) => one.createdAtUnixMs < named.createdAtUnixMs);
+  };
+  const unknown = [
+    ...listings.flatMap(({ place, reason }) =>
+      reason === null ? [] : `${place.location} could not be read, and may have more: ${reason}.`,
+    ),
+    ...unreadIn(listings)
+      .filter(({ unread }) => isNewest(unread))
+      .map(({ place, unread, reason }) => `The newer backup ${place.location}/${unread} could not be read: ${reason}.`),
+  ];
+  const copies = listings.flatMap(({ place, pieces = [] }) => pieces.map((piece) => ({ ...piece, place })));
+  return { clusterName, location, backups, pieces: bestCopiesOf(copies), unknown };
 }
 
 export function notRead({ location }: BackupPlace, reason: string, advice?: ReturnType<typeof adviceFor>) {

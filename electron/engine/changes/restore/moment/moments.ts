@@ -61,7 +61,11 @@ export class Moments {
     const [folder, snapshot] = [join(work.folder, 'work'), join(work.folder, 'snapshot')];
     const stored = await findStored(parts, { ...request, target });
     await mkdir(folder, { mode: 0o700 });
-    const description = await reach(stored, { resources: parts.resources, target, to: snapshot }, { ...work, folder });
+    const { description } = await reach(
+      stored,
+      { resources: parts.resources, target, to: snapshot },
+      { ...work, folder },
+    );
     await rm(folder, { recursive: true });
     if (begun !== null && target.kind === 'time') description.replayed?.doubts.push(KEEPS_MOMENT);
     const manifest = await writeBackup({ snapshot, path }, description, work);

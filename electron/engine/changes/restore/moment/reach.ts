@@ -1,8 +1,8 @@
 /** Reaches a target with what a store has. A file that turns out to be bad is left out, and the way is chosen again. */
 import { join } from 'node:path';
 import type { BackupNote } from '../../../../../cluster-node/contract/backups.ts';
-import type { NamedPiece } from '../../../../../cluster-node/contract/pieces.ts';
 import type { ReplayOutcome, RestoreTarget } from '../../../../../cluster-node/contract/replay.ts';
+import type { ListedPiece } from '../../../../../cluster-node/formats/piece-listing.ts';
 import type { BackupManifest } from '../../../../contract/backup.ts';
 import type { EngineResources } from '../../../state/computer/resources.ts';
 import { needsIdentity } from '../../backup/age.ts';
@@ -16,10 +16,16 @@ import { runReplay } from './replay-process.ts';
 const MOST_UNREAD = 3;
 const MOST_DOUBTS = 10;
 
-type File = Placed<BackupNote | NamedPiece>;
-type Way = Route<Placed<BackupNote>, Placed<NamedPiece>>;
+type File = Placed<BackupNote | ListedPiece>;
+type Way = Route<Placed<BackupNote>, Placed<ListedPiece>>;
 type SnapshotOf = (backup: Placed<BackupNote>, to: string) => ReturnType<typeof fetchSnapshot>;
 export type Description = Omit<BackupManifest, 'snapshotBytes' | 'snapshotSha256'>;
+
+interface Reached {
+  readonly description: Description;
+  readonly keys: number;
+  readonly route: Way;
+}
 
 interface Order {
   readonly resources: EngineResources;
@@ -35,7 +41,7 @@ type Attempt =
   | { readonly kind: 'leaveOut'; readonly file: File; readonly trouble: Trouble | null };
 
 /** Throws FailureError `noSuchMoment`, `badBackup`, `badPiece`, `identityNeeded`, `folderNotRead`, `notReplayed`. */
-export async function reach(all: Stored, order: Order, work: Work): Promise<Description> {
+export async function reach(all: Stored, order: Order, work: Work): Promise<Reached> {
   const { target } = order;
   const wanted = { clusterName: all.clusterName, target };
   const leftOut = new Set<File>();
@@ -63,7 +69,8 @@ export async function reach(all: Stored, order: Order, work: Work): Promise<Desc
       const createdAtUnixMs = target.kind === 'time' ? target.atUnixMs : (madeAtUnixMs ?? way.end.atUnixMs);
       const replayed = { from: all.location, backup, pieces, revisionAtUnixMs, doubts: doubts.slice(0, MOST_DOUBTS) };
       const origin = { clusterId, clusterName, nodeName, nodeVersion };
-      return { formatVersion: 1, ...origin, slot, revision, createdAtUnixMs, replayed };
+      const description = { formatVersion: 1, ...origin, slot, revision, createdAtUnixMs, replayed } as const;
+      return { description, keys: result.keys, route: way };
     }
     const { file, trouble } = result;
     leftOut.add(file);
@@ -83,6 +90,8 @@ async function attempt(
   const { folder, identity, signal, show } = work;
   const encrypted = [backup, ...pieces].find(({ isEncrypted }) => isEncrypted);
   if (encrypted !== undefined && identity === '') throw needsIdentity(encrypted.name);
+  const unreadable = pieces.find(({ flaw }) => flaw === 'unreadable');
+  if (unreadable) return { kind: 'leaveOut', file: unreadable, trouble: { reason: 'permission denied' } };
   const snapshot = join(folder, 'snapshot');
   const content = await snapshotOf(backup, snapshot);
   if ('reason' in content) return { kind: 'leaveOut', file: backup, trouble: content };

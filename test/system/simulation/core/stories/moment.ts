@@ -135,6 +135,25 @@ describe('a restore to a moment', () => {
       expect((await replay(ann, toRevision(revisionOf(value)))).manifest.revision).toBe(revisionOf(value));
   });
 
+  story('is not offered across an empty or truncated segment', async (ann, stage) => {
+    const { store, revisionOf } = await record(stage);
+    const [, second = '', , last = ''] = store.pieces;
+    store.replace(second, Buffer.of());
+    store.replace(last, store.read(last).subarray(0, 100));
+    const at = (value: number) => ({ revision: revisionOf(value) });
+    expect(await ann.calls.backups.stored({ location: store.location })).toMatchObject({
+      periods: [
+        { from: at(0), to: at(1) },
+        { from: at(3), to: at(3) },
+      ],
+      gaps: [
+        { from: at(1), to: at(3) },
+        { from: at(3), to: null },
+      ],
+      unknown: [{ place: saying(last) }, { place: saying(second) }],
+    });
+  });
+
   story('begins with an older backup if the newest is damaged, and says so', async (ann, stage) => {
     const { store, replay, revisionOf } = await record(stage);
     const [older, newer = ''] = store.backups;
