@@ -74,7 +74,17 @@ export class FolderStore implements Store {
 
   async *read(name: string): AsyncIterable<Uint8Array> {
     const file = await open(join(this.location, name), READ_ONLY);
-    yield* file.createReadStream({ highWaterMark: 2 ** 18 });
+    try {
+      // Most segments are small, and a stream with a large buffer would cost more than reading them.
+      for (let length = 2 ** 13; ; ) {
+        const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(length));
+        if (bytesRead === 0) return;
+        yield buffer.subarray(0, bytesRead);
+        if (bytesRead === length) length = 2 ** 18;
+      }
+    } finally {
+      await file.close();
+    }
   }
 
   async write(name: string, bytes: Bytes): Promise<void> {

@@ -1,13 +1,13 @@
 /** Signs requests to S3, repeats those that fail in passing, and learns the bucket's region. It follows no redirect. */
 import { hash } from 'node:crypto';
-import type { IncomingMessage } from 'node:http';
+import type { Agent, IncomingMessage } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import aws4 from 'aws4';
 import { type ReachedStore, StoreError, type StoreLack } from '../contract/backup-jobs.ts';
 import { s3StoreSchema } from '../contract/backups.ts';
 import type { OutboundCause } from '../contract/outbound.ts';
 import { OutboundError, outboundErrorOf } from '../net/outbound-error.ts';
-import { outboundRequest } from '../net/outbound-http.ts';
+import { connectionPool, outboundRequest } from '../net/outbound-http.ts';
 import { hostIn, regionOf } from './s3-address.ts';
 import { textOf } from './store.ts';
 
@@ -72,6 +72,8 @@ export class S3Client {
   readonly #store: ReachedS3;
   readonly #parts: S3Parts;
   readonly #endpoint: URL;
+  /** For reads, because a restore fetches thousands of small objects. */
+  #pool: Agent;
   #region: string;
   #hasLearntRegion = false;
   #hasAnswered = false;
@@ -81,6 +83,7 @@ export class S3Client {
     this.#parts = parts;
     this.#endpoint = new URL('/', store.url);
     this.#region = regionOf(this.#endpoint, store.region);
+    this.#pool = connectionPool(new URL(this.#endpoint), store);
   }
 
   async ask(request: S3Request): Promise<{ xml: string; etag: string }> {
@@ -101,6 +104,7 @@ export class S3Client {
   async *download(path: string): AsyncIterable<Uint8Array> {
     let fromByte = 0;
     for (let failures = 0; ; failures++) {
+      const hadLearntRegion = this.#hasLearntRegion;
       try {
         const response = await this.#send({ method: 'GET', path, fromByte });
         // A server may ignore the range, and begin anew.
@@ -113,6 +117,8 @@ export class S3Client {
         }
         return;
       } catch (error) {
+        // A concurrent download has learnt the region since this request was signed.
+        if (hadLearntRegion !== this.#hasLearntRegion) continue;
         await this.#prepareRepeat(error, failures);
       }
     }
@@ -138,6 +144,7 @@ export class S3Client {
     this.#hasLearntRegion = true;
     this.#region = region;
     this.#endpoint.hostname = hostname;
+    this.#pool = connectionPool(new URL(this.#endpoint), this.#store);
     return true;
   }
 
@@ -160,7 +167,14 @@ export class S3Client {
       { service: 's3', region: this.#region, host: this.#endpoint.host, method, path: request.path, headers: unsigned },
       { accessKeyId: accessKey, secretAccessKey: secretKey, ...(sessionToken && { sessionToken }) },
     );
-    const options = { method, path, headers, body: this.#piecesOf(body), ca, proxy };
+    const options = {
+      method,
+      path,
+      headers,
+      ca,
+      proxy,
+      ...(method === 'GET' ? { pool: this.#pool } : { body: this.#piecesOf(body) }),
+    };
     const response = await outboundRequest(this.#endpoint, options);
     this.#hasAnswered = true;
     if ((response.statusCode ?? 0) < 300) return response;

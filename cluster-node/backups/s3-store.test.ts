@@ -1,8 +1,10 @@
 /** `npm run test:long -- site-lost` and `large-backup` use a real server. */
 import { randomBytes } from 'node:crypto';
+import { text } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
 import { jobErrorOf, jobExitCodeOf } from '../contract/backup-jobs.ts';
 import { backupNoteSchema, s3StoreSchema, USUAL_REGION } from '../contract/backups.ts';
+import { readMany } from './read-many.ts';
 import { hostIn, regionOf } from './s3-address.ts';
 import type { ReachedS3 } from './s3-client.ts';
 import { S3Store } from './s3-store.ts';
@@ -131,4 +133,12 @@ it.each([SMALL.length, LARGE.length])('stores %i bytes where server-side encrypt
   await expect(plain.put(1, LARGE.subarray(0, length))).rejects.toThrow('403 AccessDenied');
   await encrypting.put(1, LARGE.subarray(0, length));
   expect(await listingOf(encrypting.store, null)).toMatchObject([{ fileBytes: length }]);
+});
+
+it('reads many objects over few connections, also if it must first learn the region', async () => {
+  const { s3, store } = await bucket();
+  const names = Array.from({ length: 400 }, (_, at) => String(1000 + at));
+  for (const name of names) s3.objects.set(`a/b/${name}`, Buffer.from(name));
+  expect(await text(readMany(store, names))).toBe(names.map((name) => `4\n${name}0\n`).join(''));
+  expect(s3.connections).toBeLessThan(100);
 });

@@ -31,9 +31,11 @@ export class StrictS3 {
   /** The bucket's policy denies new objects without these headers. */
   requiredHeaders: Record<string, string> = {};
   port = 0;
+  connections = 0;
 
   async start(): Promise<this> {
     const server = createServer((request, response) => void this.#serve(request, response)).listen(0, '127.0.0.1');
+    server.on('connection', () => this.connections++);
     onTestFinished(() => server.close().closeAllConnections());
     await once(server, 'listening');
     this.port = (server.address() as AddressInfo).port;

@@ -1,11 +1,15 @@
 /**
  * Many files in one stream, simple enough for a shell to write. A file is any number of parts and an end. A part is its
  * length in decimal, a newline, and its bytes. The end is "0" and a newline. The reader knows the names and their order.
+ *
+ * A shell needs a process for each length that it puts between files. So whole files can also come as a group: a line
+ * "=LENGTH" for each, a line "=", and then the bytes of all of them.
  */
 import { ByteQueue } from './byte-queue.ts';
 
 const NEWLINE = 10;
 const MOST_LINE_BYTES = 16;
+const decoder = new TextDecoder();
 
 export const FILE_END = new TextEncoder().encode('0\n');
 
@@ -18,6 +22,9 @@ export class FileStreamReader {
   readonly #queue = new ByteQueue();
   /** Bytes that the present part still has. */
   #left = 0;
+  /** The lengths of the files of a group that have not begun yet. */
+  readonly #group: number[] = [];
+  #isInGroup = false;
 
   /** The next bytes of the files. null: a file ends here. Throws if the stream has another format. */
   add(chunk: Uint8Array): (Uint8Array | null)[] {
@@ -29,15 +36,25 @@ export class FileStreamReader {
         const bytes = queue.take(Math.min(this.#left, queue.length));
         this.#left -= bytes.length;
         found.push(bytes);
+        if (this.#isInGroup && this.#left === 0) found.push(null, ...this.#nextInGroup());
         continue;
       }
       const end = queue.peek(Math.min(queue.length, MOST_LINE_BYTES)).indexOf(NEWLINE);
       if (end === -1 && queue.length < MOST_LINE_BYTES) break;
-      const line = new TextDecoder().decode(queue.take(end + 1));
-      if (!/^\d+\n$/.test(line)) throw new Error('a file has changed while it was read');
-      this.#left = Number(line);
-      if (this.#left === 0) found.push(null);
+      const line = decoder.decode(queue.take(end + 1));
+      if (!/^(\d+|=\d*)\n$/.test(line)) throw new Error('a file has changed while it was read');
+      if (line === '=\n') found.push(...this.#nextInGroup());
+      else if (line.startsWith('=')) this.#group.push(Number(line.slice(1)));
+      else if (Number(line) === 0) found.push(null);
+      else this.#left = Number(line);
     }
     return found;
+  }
+
+  /** Begins the group's next file that has bytes. Yields the ends of the empty files before it. */
+  *#nextInGroup(): Iterable<null> {
+    for (; this.#group[0] === 0; this.#group.shift()) yield null;
+    this.#left = this.#group.shift() ?? 0;
+    this.#isInGroup = this.#left > 0;
   }
 }

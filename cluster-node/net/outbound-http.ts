@@ -1,13 +1,14 @@
 /**
- * One HTTP request to a service outside the cluster, on a connection of its own. It follows no redirect, and takes no
+ * One HTTP request to a service outside the cluster, by default on a new connection. It follows no redirect, and takes no
  * proxy from the environment. Through a proxy HTTPS is tunnelled and HTTP is forwarded, since most tunnel only to 443.
  */
 import { once } from 'node:events';
-import { type IncomingMessage, type OutgoingHttpHeaders, request } from 'node:http';
+import { Agent, type IncomingMessage, type OutgoingHttpHeaders, request } from 'node:http';
 import { connect, isIP, type Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { connect as connectTls, getCACertificates } from 'node:tls';
 import { urlToHttpOptions } from 'node:url';
+import { callbackify } from 'node:util';
 import type { ReachedProxy } from '../contract/outbound.ts';
 import { formatDuration } from '../contract/wording.ts';
 import { OutboundError, outboundErrorOf } from './outbound-error.ts';
@@ -30,17 +31,31 @@ export interface OutboundRequest {
   readonly signal?: AbortSignal | undefined;
   /** What it throws ends the request before it is sent. */
   readonly onConnected?: () => void;
+  /** From `connectionPool`, for the same origin and proxy. Do not combine it with `onConnected`. */
+  readonly pool?: Agent | undefined;
+}
+
+type Route = Pick<OutboundRequest, 'proxy' | 'ca' | 'connectMs' | 'signal'>;
+
+const proxyFor = (url: URL, { proxy }: Route) => (proxy && takesProxy(url, proxy) ? proxy : undefined);
+
+/** Keeps connections to one origin open for further requests. Idle connections do not keep the process alive. */
+export function connectionPool(url: URL, route: Route): Agent {
+  const pool = new Agent({ keepAlive: true });
+  const connectTo = callbackify(() => open(url, { ...route, proxy: proxyFor(url, route) }));
+  pool.createConnection = (_, done) => void connectTo((error, socket) => done?.(error, socket));
+  return pool;
 }
 
 /**
- * Resolves with the answer, whatever its status. Read it to its end or destroy it; either closes the connection.
+ * Resolves with the answer, whatever its status. Read it to its end or destroy it; either releases the connection.
  * Rejects with an OutboundError, or with what `body` has thrown.
  */
 export async function outboundRequest(url: URL, options: OutboundRequest): Promise<IncomingMessage> {
-  const { method, path = url.pathname + url.search, silenceMs = 30_000, signal } = options;
-  const proxy = options.proxy && takesProxy(url, options.proxy) ? options.proxy : undefined;
+  const { method, path = url.pathname + url.search, silenceMs = 30_000, signal, pool } = options;
+  const proxy = proxyFor(url, options);
   const forwarder = url.protocol === 'http:' ? proxy : undefined;
-  const socket = await open(url, { ...options, proxy });
+  const socket = pool ? undefined : await open(url, { ...options, proxy });
   const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>();
   try {
     options.onConnected?.();
@@ -49,37 +64,41 @@ export async function outboundRequest(url: URL, options: OutboundRequest): Promi
       path: forwarder ? url.origin + path : path,
       headers: { Host: url.host, ...options.headers, ...(forwarder && loginAt(forwarder)) },
       auth: urlToHttpOptions(url).auth,
-      createConnection: () => socket,
+      ...(socket ? { createConnection: () => socket } : { agent: pool }),
       signal,
     });
     let waiting: { destroy(error: Error): void } = sent;
-    socket.setTimeout(silenceMs, () =>
+    (socket ?? sent).setTimeout(silenceMs, () =>
       waiting.destroy(new OutboundError('silent', `no answer for ${formatDuration(silenceMs)}`)),
     );
     sent.on('response', resolve).on('error', (error) => reject(outboundErrorOf(error)));
     sent.on('close', () => reject(new OutboundError('closed', 'it closed the connection without an answer')));
     // A refusal may come before the body is sent, and says more than the broken pipe after it.
-    pipeline(watched(options.body, reject), sent).catch(() => undefined);
+    if (options.body) pipeline(watched(options.body, reject), sent).catch(() => undefined);
+    else sent.end();
     const response = await promise;
     waiting = response;
-    if (forwarder && response.statusCode === 407) throw refusalBy(forwarder, 407);
-    return response.on('close', () => socket.destroy());
+    if (forwarder && response.statusCode === 407) {
+      response.destroy();
+      throw refusalBy(forwarder, 407);
+    }
+    return response.on('close', () => socket?.destroy());
   } catch (error) {
-    socket.destroy();
+    socket?.destroy();
     throw error;
   }
 }
 
-async function* watched(body: OutboundRequest['body'], onError: (error: unknown) => void) {
+async function* watched(body: NonNullable<OutboundRequest['body']>, onError: (error: unknown) => void) {
   try {
-    yield* body ?? [];
+    yield* body;
   } catch (error) {
     onError(error);
     throw error;
   }
 }
 
-async function open(url: URL, { proxy, ca, connectMs = 10_000, signal: cancelled }: OutboundRequest): Promise<Socket> {
+async function open(url: URL, { proxy, ca, connectMs = 10_000, signal: cancelled }: Route): Promise<Socket> {
   const signal = AbortSignal.any([AbortSignal.timeout(connectMs), ...(cancelled ? [cancelled] : [])]);
   const first = proxy ? new URL(proxy.url) : url;
   let socket = connect({ ...endpointOf(first), noDelay: true }).on('error', () => undefined);

@@ -71,7 +71,7 @@ export async function benchReplay(args: readonly string[]): Promise<void> {
 }
 
 /** The CPU time of the children that have ended, with all their threads. */
-function childSeconds(): number {
+export function childSeconds(): number {
   const fields = readFileSync('/proc/self/stat', 'utf8').split(') ')[1]?.split(' ') ?? [];
   return (Number(fields[13]) + Number(fields[14])) / 100;
 }

@@ -56,6 +56,8 @@ export async function into(
   try {
     await Promise.all([finished(file), fill(file)]);
   } catch (error) {
+    // What has arrived tells the caller where the source failed.
+    if (file.writableEnded) await finished(file).catch(() => undefined);
     // A pipeline also hands the errors of its source to the file.
     const cause: NodeJS.ErrnoException | null = file.errored;
     throw cause && ['open', 'write', 'close'].includes(cause.syscall ?? '') ? notWritten(path, cause) : error;

@@ -74,7 +74,15 @@ export const listPieceFiles: ReadingScript<AtPath & { clusterId: string }, void>
   read: noOutput,
 };
 
-/** Writes pieces of one cluster to `stdoutTo`, as formats/file-stream.ts says. */
+/** Prints the files in `$names`. Unlike `cat`, GNU tar follows no link. A host without it needs a process for each file. */
+const SHOW_ALL = [
+  'unset TAR_OPTIONS; pack() { tar --no-recursion --hard-dereference -b 128 -cf - -T -; }',
+  `if pack < /dev/null > /dev/null 2>&1; then trap 'exit 1' USR1`,
+  'echo "$names" | { pack || kill -USR1 $$; } | tar -b 128 -xOf - || exit 1',
+  'else for name in $names; do show "$name" bs=256K || exit 1; done; fi',
+].join('; ');
+
+/** Writes segments to `stdoutTo` as a group of formats/file-stream.ts. Fails at the first unreadable one, after all before it. */
 export const readPieceFiles: ReadingScript<AtPath & { names: readonly string[] }, void> = {
   name: 'readPieces',
   effect: 'reads',
@@ -82,9 +90,13 @@ export const readPieceFiles: ReadingScript<AtPath & { names: readonly string[] }
   shell: (at) => {
     const lines = [
       ...enter({ ...at, path: posix.join(at.path, posix.dirname(at.names[0] ?? '')) }),
-      'while read -r name; do plain "$name" || { echo "$name is missing, or is not a plain file" >&2; exit 1; }',
+      'set -f; names=$(for name in $(cat); do plain "$name" || { echo "$name is missing, or is not a plain file" >&2; exit 1; }',
       '[ -r "$name" ] || { echo "permission denied" >&2; exit 1; }',
-      '[ ! -s "$name" ] || { stat -c %s "$name" && show "$name" bs=256K; } || exit 1; echo 0; done',
+      'echo "$name"; done); code=$?',
+      '[ -n "$names" ] || exit $code',
+      'stat -c =%s -- $names && echo = || exit 1',
+      SHOW_ALL,
+      'exit $code',
     ];
     const stdin = at.names.map((name) => `${posix.basename(name)}\n`).join('');
     return { ...commandOf(lines.join('; '), at.asNode), stdin };

@@ -13,9 +13,9 @@ import {
 
 describe.skipIf(process.platform !== 'linux')('reading backups on a host', () => {
   let folder = '';
-  const run = (shell: unknown) => {
+  const run = (shell: unknown, env = process.env) => {
     const { command, stdin: input } = shell as { command: string; stdin?: string };
-    return spawnSync('sh', ['-c', command], { encoding: 'utf8', input });
+    return spawnSync('sh', ['-c', command], { encoding: 'utf8', input, env });
   };
   const read = (name: string, isHomePlace = false) =>
     run(readBackupFile.shell({ path: join(folder, name), asNode: false, isHomePlace }));
@@ -51,9 +51,13 @@ describe.skipIf(process.platform !== 'linux')('reading backups on a host', () =>
     symlinkSync('../secret', join(folder, 'c-1.log/link'));
     expect(list().stdout.split('\n').sort()).toEqual(['', 'c-1.log/a 4', 'c-1.log/empty 0']);
     const names = ['a', 'empty', 'a', 'link', 'a'].map((name) => `c-1.log/${name}`);
-    const { status, stdout } = run(readPieceFiles.shell({ ...at, names }));
-    const parts = new FileStreamReader().add(Buffer.from(stdout)).map((part) => part && Buffer.from(part).toString());
-    expect({ status, parts }).toEqual({ status: 1, parts: ['12\n3', null, null, '12\n3', null] });
+    writeFileSync(join(folder, 'tar'), 'exit 127', { mode: 0o755 });
+    const withoutTar = { PATH: `${folder}:${process.env['PATH']}` };
+    for (const env of [process.env, withoutTar]) {
+      const { status, stdout } = run(readPieceFiles.shell({ ...at, names }), env);
+      const parts = new FileStreamReader().add(Buffer.from(stdout)).map((part) => part && Buffer.from(part).toString());
+      expect({ status, parts }).toEqual({ status: 1, parts: ['12\n3', null, null, '12\n3', null] });
+    }
   });
 
   it.skipIf(process.getuid?.() !== 0)('follows no link to a folder as root, unless the nodes are root too', () => {

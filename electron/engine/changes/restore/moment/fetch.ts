@@ -18,8 +18,8 @@ import { flawOfCopy } from '../../backup/fetched.ts';
 import { reasonOf } from '../../backup/scheduled.ts';
 import type { Placed } from './find-store.ts';
 
-/** Each batch costs a process or a command on a host. */
-const BATCH_PIECES = 256;
+/** Each batch costs a process or a command on a host, where its names must fit into one argument list. */
+const BATCH_PIECES = 10_000;
 
 export type Progress = Omit<ReplayProgress, 'kind'>;
 
