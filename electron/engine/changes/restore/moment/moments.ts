@@ -13,6 +13,7 @@ import type { ClusterContext } from '../../install/host/context.ts';
 import { begunBy, noteReplay, sourceNameOf } from './begun.ts';
 import type { Progress, Work } from './fetch.ts';
 import { findStored } from './find-store.ts';
+import { withIdleTime } from './idle.ts';
 import { type Description, reach } from './reach.ts';
 
 const TOLD_EVERY_MS = 250;
@@ -21,7 +22,7 @@ const KEPT_RESULTS = 3;
 const KEEPS_MOMENT =
   'The last restore was given the same time and did not finish, so this is its moment. For another, write the time differently.';
 
-export type MomentParts = ScheduledParts & Pick<ClusterContext, 'seeds'> & { readonly fetched: Fetched };
+export type MomentParts = ScheduledParts & Pick<ClusterContext, 'seeds' | 'ways'> & { readonly fetched: Fetched };
 
 export class Moments {
   readonly #parts: MomentParts;
@@ -59,7 +60,7 @@ export class Moments {
     if (begun?.seed?.isOnHosts) return this.#keep(path, begun.manifest);
     const { target } = begun ?? request;
     const [folder, snapshot] = [join(work.folder, 'work'), join(work.folder, 'snapshot')];
-    const stored = await findStored(parts, { ...request, target });
+    const stored = await withIdleTime(parts, await findStored(parts, { ...request, target }), target);
     await mkdir(folder, { mode: 0o700 });
     const { description } = await reach(
       stored,

@@ -23,7 +23,7 @@ const causes: Readonly<Record<NoRoute['kind'], readonly [cause: string, advice?:
   beforeFirst: ['the store has no backup from before it'],
   afterLast: [
     'the log in the store ends before it',
-    'The writes of a running cluster arrive within a minute, so it may have had none since.',
+    'The nodes did not confirm that nothing has changed since. If the cluster is running, try again in a minute.',
   ],
   logMissing: ['a part of the log before it is missing in the store'],
   newGeneration: [

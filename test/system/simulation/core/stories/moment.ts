@@ -135,6 +135,22 @@ describe('a restore to a moment', () => {
       expect((await replay(ann, toRevision(revisionOf(value)))).manifest.revision).toBe(revisionOf(value));
   });
 
+  for (const [event, happen] of Object.entries<(stage: Stage) => unknown>({
+    'a write': (stage) => stage.put(1, 'k', 'later'),
+    'a change that makes no revision': (stage) => stage.client(1).grantLease(600),
+    'the loss of the quorum': (stage) => stage.powerOff(2, 3),
+  }))
+    story(`accepts a past time after the last segment until ${event}`, async (ann, stage) => {
+      const { replay, revisionOf } = await record(stage);
+      const refusal = { data: { kind: 'noSuchMoment' } };
+      await sleep(5000);
+      expect((await replay(ann, ago(1000))).manifest.revision).toBe(revisionOf(4));
+      await expect(replay(ann, ago(-60_000))).rejects.toMatchObject(refusal);
+      await happen(stage);
+      await sleep(2000);
+      await expect(replay(ann, ago(1000))).rejects.toMatchObject(refusal);
+    });
+
   story('is not offered across an empty or truncated segment', async (ann, stage) => {
     const { store, revisionOf } = await record(stage);
     const [, second = '', , last = ''] = store.pieces;
