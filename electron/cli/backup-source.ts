@@ -46,6 +46,11 @@ export async function s3LoginOf(given: Values<typeof s3Options>): Promise<S3Logi
   return parsed(s3LoginSchema, parts, 'the login for S3');
 }
 
+export async function secretsOf(given: Values<typeof sourceOptions>) {
+  const identity = given.identity === undefined ? undefined : await readSecretFile(given.identity, '--identity');
+  return { identity, login: await s3LoginOf(given) };
+}
+
 /** A path on this computer becomes absolute. What exists here counts first. */
 export function locationOf(typed: string): string {
   const isElsewhere = /^[a-z0-9-]+:\//.test(typed) || readBackupName(typed) !== null;
@@ -60,7 +65,6 @@ export async function openBackup(
 ): Promise<string> {
   const from = locationOf(typed);
   if (isLocalPath(from) && given.identity === undefined) return from;
-  const identity = given.identity === undefined ? undefined : await readSecretFile(given.identity, '--identity');
-  const request = { from, identity, login: await s3LoginOf(given) };
+  const request = { from, ...(await secretsOf(given)) };
   return (await waitingFor('fetching the backup', client.backups.open(request))).path;
 }

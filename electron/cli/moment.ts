@@ -4,16 +4,15 @@ import { basename } from 'node:path';
 import { readBackupName } from '../../cluster-node/contract/backups.ts';
 import type { RestoreTarget } from '../../cluster-node/contract/replay.ts';
 import { nameSchema } from '../contract/model.ts';
-import { type ReplayedBackup, type ReplayRequest, replayedIn } from '../contract/restore.ts';
+import { type ReplayedBackup, type ReplayProgress, type ReplayRequest, replayedIn } from '../contract/restore.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import type { OtherOptions } from './again.ts';
-import { locationOf, s3LoginOf, type sourceOptions } from './backup-source.ts';
+import { locationOf, secretsOf, type sourceOptions } from './backup-source.ts';
 import type { Values } from './command.ts';
 import { Interrupted, UsageError } from './context.ts';
 import { keepTelling } from './follow.ts';
 import { timeOf, wholeNumber } from './options.ts';
 import { interrupt, onFirstInterrupt } from './signals.ts';
-import { readSecretFile } from './text-input.ts';
 
 export const momentOptions = {
   '--at <time>': {
@@ -55,7 +54,7 @@ export function sourceOf(
   return { cluster, from: locationOf(place) };
 }
 
-/** `place`: the store as it was typed. Ctrl-C lets the engine delete what it has decrypted. */
+/** `place`: the store as it was typed. */
 export async function replayMoment(
   client: EngineClient,
   { place, ...wanted }: Pick<ReplayRequest, 'target' | 'into'> & { readonly place: string | undefined },
@@ -65,9 +64,15 @@ export async function replayMoment(
     ...wanted,
     typed: given.at,
     ...sourceOf(place, given),
-    identity: given.identity === undefined ? undefined : await readSecretFile(given.identity, '--identity'),
-    login: await s3LoginOf(given),
+    ...(await secretsOf(given)),
   };
+  return followReplay((signal) => client.restores.replay(request, { signal }));
+}
+
+/** Shows the progress. Ctrl-C lets the engine delete what it has decrypted. */
+export async function followReplay<Done extends { kind: 'done' }>(
+  begin: (signal: AbortSignal) => Promise<AsyncIterable<ReplayProgress | Done>>,
+): Promise<Omit<Done, 'kind'>> {
   const left = new AbortController();
   const stopListening = onFirstInterrupt(() => {
     interrupt();
@@ -79,7 +84,7 @@ export async function replayMoment(
     `  ${Math.round((performance.now() - startedAtMs) / 1000)} s so far: ${doing}`,
   ]);
   try {
-    return await replayedIn(client.restores.replay(request, { signal: left.signal }), ({ text }) => (doing = text));
+    return await replayedIn<Done>(begin(left.signal), ({ text }) => (doing = text));
   } catch (error) {
     if (!left.signal.aborted) throw error;
     throw new Interrupted({

@@ -18,4 +18,6 @@ export type ReadingClient = Only<'audit', 'list'> &
   Only<'health', 'list' | 'get' | 'busiest'> &
   Only<'history', 'catalogue' | 'query' | 'export' | 'status'> &
   Only<'incidents', 'list' | 'thresholds'> &
-  Only<'probes', 'settle'>;
+  Only<'probes', 'settle'> &
+  // A rehearsal is recorded only for a known cluster, and an empty state directory has none.
+  Only<'restores', 'rehearse' | 'lastRehearsals'>;

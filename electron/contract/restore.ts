@@ -16,6 +16,7 @@ import { restoreConsentSchema } from './consent.ts';
 import { clusterIdSchema, nameSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
 import { previewSchema } from './preview.ts';
+import { lastRehearsalsSchema, rehearsalSchema } from './rehearsal.ts';
 
 const generationSchema = z.number().int().min(1).max(1_000_000);
 
@@ -97,13 +98,17 @@ export type ReplayRequest = z.input<typeof replayRequestSchema>;
 const replayedBackupSchema = z.object({ path: z.string(), name: z.string(), manifest: backupManifestSchema });
 export type ReplayedBackup = z.infer<typeof replayedBackupSchema>;
 
-const replayEventSchema = z.discriminatedUnion('kind', [
-  /** `fraction`: of the present stage. null: unknown. */
-  z.object({ kind: z.literal('progress'), text: z.string(), fraction: z.number().nullable() }),
-  replayedBackupSchema.extend({ kind: z.literal('done') }),
-]);
-export type ReplayEvent = z.infer<typeof replayEventSchema>;
-export type ReplayProgress = Extract<ReplayEvent, { kind: 'progress' }>;
+/** `fraction`: of the present stage. null: unknown. */
+const progressSchema = z.object({ kind: z.literal('progress'), text: z.string(), fraction: z.number().nullable() });
+export type ReplayProgress = z.infer<typeof progressSchema>;
+export type ReplayEvent<Result> = ReplayProgress | (Result & { kind: 'done' });
+
+const done = { kind: z.literal('done') };
+const replayEventSchema = z.discriminatedUnion('kind', [progressSchema, replayedBackupSchema.extend(done)]);
+const rehearsalEventSchema = z.discriminatedUnion('kind', [progressSchema, rehearsalSchema.extend(done)]);
+
+const rehearsalRequestSchema = replayRequestSchema.pick({ from: true, cluster: true, login: true, identity: true });
+export type RehearsalRequest = z.input<typeof rehearsalRequestSchema>;
 
 /** What a backup of a moment holds, as sentences. null: it is another backup. */
 export function describeMoment(content: BackupContent, timeOf: (unixMs: number) => string): string | null {
@@ -116,13 +121,16 @@ export function describeMoment(content: BackupContent, timeOf: (unixMs: number) 
   return `The moment is revision ${revision} of ${clusterName}, ${made}.${asOf} It comes from the backup ${backup}${log} in ${from}.`;
 }
 
-/** Follows `restores.replay` to its result. */
-export async function replayedIn(
-  events: Promise<AsyncIterable<ReplayEvent>>,
+/** Follows `restores.replay` or `restores.rehearse` to its result. */
+export async function replayedIn<Done extends { kind: 'done' }>(
+  events: Promise<AsyncIterable<ReplayProgress | Done>>,
   onProgress?: (progress: ReplayProgress) => void,
-): Promise<ReplayedBackup> {
+): Promise<Omit<Done, 'kind'>> {
   for await (const event of await events) {
-    if (event.kind === 'done') return { path: event.path, name: event.name, manifest: event.manifest };
+    if (event.kind !== 'progress') {
+      const { kind: _, ...result } = event;
+      return result;
+    }
     onProgress?.(event);
   }
   throw new Error('The engine ended before the replay did. Nothing was changed.');
@@ -136,6 +144,9 @@ export const restoreCalls = {
    * and stops when its caller leaves. If `into` has an unfinished restore to this moment, it gives that one's data.
    */
   replay: call.input(replayRequestSchema).output(eventIterator(replayEventSchema)),
+  /** Replays the latest recovery point of a destination, and keeps no data. It stops when its caller leaves. */
+  rehearse: call.input(rehearsalRequestSchema).output(eventIterator(rehearsalEventSchema)),
+  lastRehearsals: call.input(z.object({ clusterId: clusterIdSchema })).output(lastRehearsalsSchema),
   /** Reads the source and the cluster's present keys. Changes nothing. */
   preview: call.input(restoreInPlaceSchema).output(restorePreviewSchema),
   /**

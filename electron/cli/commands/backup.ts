@@ -31,6 +31,7 @@ import { localPath } from '../local-path.ts';
 import { observedCluster } from '../observed.ts';
 import { parsed, repeated, required, wholeNumber, whyOption } from '../options.ts';
 import type { ReadingClient } from '../reading-client.ts';
+import { describeLastRehearsals, isDestination, rehearse } from '../rehearsal.ts';
 import { knownByOption } from './data.ts';
 
 export const generationOption = {
@@ -91,6 +92,7 @@ export const backupCommands = [
           ? 'This console knows of no backup.'
           : [...found.backups.map((one) => describe(one, given)), ...describePeriods(found)],
       );
+      for (const line of found.rehearsals ? describeLastRehearsals(found.rehearsals) : []) note(line);
       for (const { place, reason } of found.unknown) note(`unknown: ${place} could not be read: ${reason}.`);
     },
   }),
@@ -126,11 +128,23 @@ export const backupCommands = [
       printResult(given, { path }, () => `Saved to ${path}.`);
     },
   }),
-  command('backup verify <file>', {
-    about: 'check that a backup is complete, and show its content',
-    options: sourceOptions,
+  command('backup verify [file]', {
+    about: 'check one backup, or rehearse a restore from a backup destination',
+    args: { file: 'a backup, or a destination: an S3 URL, HOST:/DIRECTORY or a local directory' },
+    options: { '--cluster <cluster>': "rehearse a restore of this cluster's latest recovery point", ...sourceOptions },
+    notes: `
+A rehearsal fetches, decrypts and replays the latest recovery point on this computer, and
+compares checksums. It changes no host and keeps no data. Exit code 1: the recovery point
+cannot be restored, files are damaged or missing, or it is far behind the cluster.`,
     engine: 'reading',
+    prepare({ file, cluster }) {
+      if (file === undefined && cluster === undefined)
+        throw new UsageError('give a backup, a backup destination, or --cluster');
+      if (file !== undefined && cluster !== undefined && !isDestination(file))
+        throw new UsageError(`--cluster needs a backup destination, and ${file} is not a directory`);
+    },
     async run(given, client) {
+      if (given.file === undefined || isDestination(given.file)) return rehearse(client, given);
       const path = await openBackup(client, given.file, given);
       const manifest = await waitingFor(`reading ${given.file}`, client.backups.verify({ path }));
       printResult(given, { manifest }, () => describeContent(manifest));
@@ -180,6 +194,9 @@ async function findBackups(client: ReadingClient, given: Values<typeof listOptio
     .flatMap(({ backups }) => backups)
     .filter(({ clusterName, clusterId }) => chosen !== null || [undefined, clusterName, clusterId].includes(cluster))
     .map((one) => ({ ...one, isScheduled: true, isThere: true, isKnownOnly: false }));
+  // A running engine of an earlier release does not have this call.
+  const rehearsals =
+    chosen && (await client.restores.lastRehearsals({ clusterId: chosen.clusterId }).catch(() => null));
   const isListed = ({ clusterId }: { clusterId: string }) => scheduled.some((one) => one.clusterId === clusterId);
   return {
     backups: [...byHand.map((one) => ({ ...one, isScheduled: false })), ...scheduled].sort(
@@ -188,6 +205,7 @@ async function findBackups(client: ReadingClient, given: Values<typeof listOptio
     unknown: found.flatMap(({ unknown }) => unknown),
     periods: found.flatMap(({ periods = [] }) => periods).filter(isListed),
     gaps: found.flatMap(({ gaps = [] }) => gaps).filter(isListed),
+    rehearsals,
   };
 }
 

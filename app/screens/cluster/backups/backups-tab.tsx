@@ -12,6 +12,7 @@ import { WorkRow } from '../../../ui/work-row.tsx';
 import { LazyCharts } from '../lazy-charts.tsx';
 import { backupColumns } from './backup-columns.tsx';
 import { PeriodsCard } from './periods-card.tsx';
+import { RehearsalCard } from './rehearsal-card.tsx';
 import { RestoreFileDialog } from './restore-dialog.tsx';
 import { ScheduledCard } from './scheduled-card.tsx';
 import { SetAsideCard } from './set-aside-card.tsx';
@@ -25,6 +26,7 @@ export function BackupsTab({ cluster }: { cluster: ClusterView }) {
     <div className="grid gap-3.5 min-[1700px]:grid-cols-[minmax(0,1fr)_560px]">
       <div className="grid content-start gap-3.5">
         <PeriodsCard cluster={cluster} />
+        <RehearsalCard cluster={cluster} />
         <ScheduledCard cluster={cluster} />
         <BackupList cluster={cluster} />
       </div>

@@ -49,6 +49,19 @@ export async function encryptingTo(file: FileHandle, recipients: readonly string
   };
 }
 
+/** The secret keys in `identity` that belong to one of these public keys. */
+export async function keysFor(recipients: readonly string[], identity: string): Promise<string[]> {
+  const { identityToRecipient } = await import('age-encryption');
+  const keys: string[] = [];
+  for (const key of secretKeysIn(identity))
+    if (recipients.includes(await identityToRecipient(key).catch(() => ''))) keys.push(key);
+  return keys;
+}
+
+export function secretKeysIn(identity: string): string[] {
+  return identity.match(/AGE-SECRET-KEY-[A-Z0-9-]+/g) ?? [];
+}
+
 export function needsIdentity(name: string): FailureError {
   return new FailureError({
     kind: 'identityNeeded',
@@ -65,7 +78,7 @@ export async function decrypt(
   const decrypter = new (await import('age-encryption')).Decrypter();
   const input = createReadStream(path);
   const open = async () => {
-    for (const key of identity.match(/AGE-SECRET-KEY-[A-Z0-9-]+/g) ?? []) decrypter.addIdentity(key);
+    for (const key of secretKeysIn(identity)) decrypter.addIdentity(key);
     return decrypter.decrypt(ReadableStream.from<Uint8Array>(input));
   };
   try {

@@ -124,7 +124,7 @@ export async function withPieces(listings: readonly Listing[]): Promise<Listing[
 }
 
 /** Includes the backups that cannot be read there. */
-function backupNamesIn({ notes, unread = [] }: Listing): string[] {
+export function backupNamesIn({ notes, unread = [] }: Listing): string[] {
   return [...notes.map(({ name }) => name), ...unread.map((one) => one.unread)];
 }
 

@@ -8,6 +8,7 @@ import { refuseConflict } from '../runner/conflicts.ts';
 import { beginChange } from '../runner/runner.ts';
 import { setAsideDeletion } from './delete-set-aside.ts';
 import { noteRun } from './moment/begun.ts';
+import { lastRehearsals } from './moment/last-rehearsals.ts';
 import type { Moments } from './moment/moments.ts';
 import { previewOf, restore } from './restore.ts';
 import { findSetAside } from './set-aside-data.ts';
@@ -17,6 +18,8 @@ const os = implement(restoreCalls);
 export function restoreHandlers(parts: ProvisioningParts, moments: Moments) {
   return os.router({
     replay: os.replay.handler(({ input, signal }) => failingAsCall(moments.replay(input, signal))),
+    rehearse: os.rehearse.handler(({ input, signal }) => failingAsCall(moments.rehearse(input, signal))),
+    lastRehearsals: os.lastRehearsals.handler(({ input }) => lastRehearsals(parts, input.clusterId)),
     preview: os.preview.handler(async ({ input }) => {
       const order = { ...input, isPreview: true } as const;
       return previewOf(order, (await planChange(parts, restore, { order })).facts);

@@ -157,9 +157,10 @@ export class FleetStore {
   /** Also removes its members, faults and plan. A later cluster with that name is a different one. */
   removeCluster(clusterId: string): void {
     this.#write("DELETE FROM documents WHERE kind = 'plan' AND doc ->> '$.draft.clusterId' = ?", [clusterId]);
-    this.#write("DELETE FROM documents WHERE kind IN ('completeUpTo', 'watchedPorts', 'brokenPaths') AND key = ?", [
-      clusterId,
-    ]);
+    this.#write(
+      "DELETE FROM documents WHERE kind IN ('completeUpTo', 'watchedPorts', 'brokenPaths', 'rehearsal') AND key = ?",
+      [clusterId],
+    );
     this.putUnfinishedChanges(clusterId, []);
     this.#write('DELETE FROM clusters WHERE cluster_id = ?', [clusterId]);
   }

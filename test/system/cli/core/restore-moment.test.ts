@@ -55,6 +55,17 @@ it.skipIf(!isBuilt)('restores the time before a wrong write in place', { timeout
   const wrong = Number((await synod(`kv put colour red --seen ${String(first)}`)).result['revision']);
   await archived(wrong, synod);
 
+  for (const source of ['--cluster orders', store])
+    expect((await synod(`backup verify ${source} --identity ${key}`)).result).toMatchObject({
+      rehearsal: { revision: wrong, keys: 2, problems: [] },
+    });
+  expect((await synod('backup verify --cluster orders', 1)).result).toMatchObject({
+    error: { kind: 'identityNeeded' },
+  });
+  expect((await synod('backup list orders')).result).toMatchObject({
+    rehearsals: { succeeded: { revision: wrong }, failed: null },
+  });
+
   const restore = 'cluster restore --into orders';
   expect((await synod(`${restore} --at ${good}`, 1)).result).toMatchObject({ error: { kind: 'identityNeeded' } });
   expect((await synod(`${restore} --identity ${key} --revision 1000`, 1)).result).toMatchObject({

@@ -8,6 +8,7 @@ import { utcTime } from '../../../state/failures/pure/wording.ts';
 import type { StoredCluster } from '../../../state/store/records.ts';
 import type { BackupPlace } from '../../backup/places.ts';
 import {
+  backupNamesIn,
   failureOfAll,
   type Listing,
   listEach,
@@ -28,6 +29,8 @@ export interface Stored extends Holdings<Placed<BackupNote>, Placed<ListedPiece>
   readonly location: string;
   /** Sentences on the places that could not be read. */
   readonly unknown: readonly string[];
+  /** What each place that could be listed has, whether or not it can read the files. */
+  readonly seen: readonly Record<'backups' | 'segments', readonly string[]>[];
 }
 
 interface Store {
@@ -55,6 +58,12 @@ export async function findStored(parts: ScheduledParts, given: ReplayRequest): P
     store,
     candidates.map(({ backups }) => backups),
   );
+}
+
+/** The known cluster whose own destination the request means. Throws like `findStored`. */
+export async function ownerOf(parts: ScheduledParts, request: ReplayRequest): Promise<StoredCluster | undefined> {
+  const { owner } = await storeOf(parts, request);
+  return [undefined, owner?.name, owner?.clusterId].includes(request.cluster) ? owner : undefined;
 }
 
 /** The name or location of a backup stands for its cluster and its place. */
@@ -154,7 +163,10 @@ async function storedOf({ location }: Store, backups: Backups, ofBackups: readon
       .map(({ place, unread, reason }) => `The newer backup ${place.location}/${unread} could not be read: ${reason}.`),
   ];
   const copies = listings.flatMap(({ place, pieces = [] }) => pieces.map((piece) => ({ ...piece, place })));
-  return { clusterName, location, backups, pieces: bestCopiesOf(copies), unknown };
+  const seen = listings.flatMap((one) =>
+    one.pieces ? { backups: backupNamesIn(one), segments: one.pieces.map(({ name }) => name) } : [],
+  );
+  return { clusterName, location, backups, pieces: bestCopiesOf(copies), unknown, seen };
 }
 
 export function notRead({ location }: BackupPlace, reason: string, advice?: ReturnType<typeof adviceFor>) {

@@ -4,7 +4,7 @@ import { mkdir, open, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BackupManifest } from '../../../../contract/backup.ts';
-import type { ReplayEvent, ReplayedBackup, ReplayRequest } from '../../../../contract/restore.ts';
+import type { RehearsalRequest, ReplayEvent, ReplayedBackup, ReplayRequest } from '../../../../contract/restore.ts';
 import { BackupWriter } from '../../backup/backup-file.ts';
 import { failsToWrite } from '../../backup/backup-place.ts';
 import type { Fetched } from '../../backup/fetched.ts';
@@ -15,6 +15,7 @@ import type { Progress, Work } from './fetch.ts';
 import { findStored } from './find-store.ts';
 import { withIdleTime } from './idle.ts';
 import { type Description, reach } from './reach.ts';
+import { rehearse } from './rehearse.ts';
 
 const TOLD_EVERY_MS = 250;
 /** Whoever looks for the right moment tries many, and each is as large as the data. */
@@ -32,14 +33,26 @@ export class Moments {
     this.#parts = parts;
   }
 
-  /** The work stops, and its files are deleted, when the caller leaves. Throws like `findStored` and `reach`. */
-  async *replay(request: ReplayRequest, left?: AbortSignal): AsyncGenerator<ReplayEvent, void, void> {
+  /** Throws like `findStored` and `reach`. */
+  replay(request: ReplayRequest, left?: AbortSignal) {
+    return this.#follow((work) => this.#make(request, work), request, left);
+  }
+
+  rehearse(request: RehearsalRequest, left?: AbortSignal) {
+    return this.#follow((work) => rehearse(this.#parts, request, work), request, left);
+  }
+
+  /** The work stops, and its files are deleted, when the caller leaves. */
+  async *#follow<Result>(
+    make: (work: Work) => Promise<Result>,
+    { identity = '' }: Pick<ReplayRequest, 'identity'>,
+    left?: AbortSignal,
+  ): AsyncGenerator<ReplayEvent<Result>, void, void> {
     const ended = new AbortController();
     const signal = AbortSignal.any([ended.signal, ...(left ? [left] : [])]);
     let progress = (): Progress => ({ text: 'listing the store', fraction: null });
     const show: Work['show'] = (next) => (progress = next);
-    const { identity = '' } = request;
-    const made = this.#parts.fetched.inFolder((folder) => this.#make(request, { folder, identity, signal, show }));
+    const made = this.#parts.fetched.inFolder((folder) => make({ folder, identity, signal, show }));
     const settled = made.then(Boolean, () => true);
     try {
       do yield { kind: 'progress', ...progress() };

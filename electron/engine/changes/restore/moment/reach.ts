@@ -21,7 +21,7 @@ type Way = Route<Placed<BackupNote>, Placed<ListedPiece>>;
 type SnapshotOf = (backup: Placed<BackupNote>, to: string) => ReturnType<typeof fetchSnapshot>;
 export type Description = Omit<BackupManifest, 'snapshotBytes' | 'snapshotSha256'>;
 
-interface Reached {
+export interface Reached {
   readonly description: Description;
   readonly keys: number;
   readonly route: Way;

@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { describe, expect } from 'vitest';
 import { type ReplayRequest, replayedIn } from '../../../../../electron/contract/restore.ts';
 import { RecordedLog } from '../../../../fixtures/recorded-log.ts';
@@ -10,6 +11,7 @@ import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
 import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
 
+const RECIPIENT = await identityToRecipient(await generateX25519Identity());
 const toRevision = (revision: number) => ({ target: { kind: 'revision', revision } }) as const;
 const latest = { target: { kind: 'latest' } } as const;
 const ago = (ms: number) =>
@@ -202,5 +204,48 @@ describe('a restore to a moment', () => {
     expect(await replay(bob, { ...latest, from: `${store.location}/${store.backups[0]}` })).toMatchObject(isMain);
     await expect(replay(bob, { ...latest, cluster: 'none' })).rejects.toMatchObject({ data: { kind: 'notFound' } });
     await expect(replay(ann, { ...latest, from: undefined })).rejects.toMatchObject({ data: { kind: 'noStore' } });
+  });
+});
+
+describe('a restore rehearsal', () => {
+  story('fails on damaged files and on old data, and never leaves data behind', async (ann, stage) => {
+    const { store, revisionOf } = await record(stage);
+    const rehearse = () => ann.use((calls) => replayedIn(calls.restores.rehearse({ from: store.location })));
+    expect(await rehearse()).toMatchObject({ revision: revisionOf(4), segments: 1, problems: [] });
+    const [backup = '', segment = ''] = [store.backups.at(-1), store.pieces.at(-1)];
+    store.replace(backup, flipped(store.read(backup)));
+    expect(await rehearse()).toMatchObject({ segments: 4, problems: [{ kind: 'unusableFiles' }] });
+    store.replace(segment, Buffer.of());
+    await expect(rehearse()).rejects.toMatchObject({ data: { kind: 'badPiece' } });
+    store.send({ withBackup: true });
+    const { path } = await ann.use((calls) => replayedIn(calls.restores.replay({ from: store.location, ...latest })));
+    await ann.done(ann.restore({ kind: 'backup', path }));
+    expect(await rehearse()).toMatchObject({ problems: [{ kind: 'otherGeneration' }] });
+    expect(readdirSync(join(ann.stateDir, 'fetched'))).toEqual([basename(dirname(path))]);
+    expect(await ann.calls.restores.lastRehearsals({ clusterId: ann.clusterId })).toMatchObject({
+      succeeded: null,
+      failed: null,
+    });
+  });
+
+  story("is remembered for the cluster's destination until the keys change", async (ann, stage) => {
+    const { store, revisionOf } = await record(stage);
+    const { clusterId } = ann;
+    const path = '/srv/share';
+    const names = [...store.backups.flatMap((name) => [name, `${name}.json`]), ...store.pieces];
+    for (const host of [1, 2, 3])
+      for (const name of names) stage.host(host).files.write(`${path}/${name}`, store.read(name));
+    await ann.done(ann.calls.backups.configure({ clusterId, store: { kind: 'folder', path }, why: null }));
+    const rehearse = () => ann.use((calls) => replayedIn(calls.restores.rehearse({ cluster: CLUSTER })));
+    const last = () => ann.calls.restores.lastRehearsals({ clusterId });
+    const succeeded = await rehearse();
+    expect(succeeded).toMatchObject({ revision: revisionOf(4), problems: [] });
+    expect(await last()).toEqual({ succeeded, isOutdated: false, failed: null });
+    for (const name of names) stage.host(3).files.remove(`${path}/${name}`);
+    expect(await rehearse()).toMatchObject({ problems: [{ kind: 'notShared' }] });
+    expect(await last()).toMatchObject({ succeeded, failed: { message: saying('different files') } });
+    await ann.done(ann.calls.backups.configure({ clusterId, recipients: [RECIPIENT], why: null }));
+    expect(await last()).toMatchObject({ isOutdated: true });
+    expect(await rehearse()).toMatchObject({ problems: [{ kind: 'notShared' }, { kind: 'otherKey' }] });
   });
 });

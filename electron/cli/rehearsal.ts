@@ -1,0 +1,49 @@
+/** `backup verify` of a cluster or a destination. */
+import { statSync } from 'node:fs';
+import { basename } from 'node:path';
+import { readBackupName } from '../../cluster-node/contract/backups.ts';
+import { isLocalPath } from '../contract/local-paths.ts';
+import { describeRehearsal, type LastRehearsals } from '../contract/rehearsal.ts';
+import { utcTime } from '../engine/state/failures/pure/wording.ts';
+import { locationOf, secretsOf, type sourceOptions } from './backup-source.ts';
+import type { Given } from './command.ts';
+import { printResult } from './context.ts';
+import { followReplay } from './moment.ts';
+import { observedCluster, observedFleet } from './observed.ts';
+import type { ReadingClient } from './reading-client.ts';
+
+/** false: it names a single backup, or a local path that is no directory. */
+export function isDestination(typed: string): boolean {
+  const location = locationOf(typed);
+  if (!isLocalPath(location)) return readBackupName(basename(location)) === null;
+  try {
+    return statSync(location).isDirectory();
+  } catch {
+    return false;
+  }
+}
+
+export async function rehearse(
+  client: ReadingClient,
+  given: Given<typeof sourceOptions> & { file?: string; cluster?: string },
+): Promise<void> {
+  const { file, cluster } = given;
+  const request = { cluster, from: file === undefined ? undefined : locationOf(file), ...(await secretsOf(given)) };
+  // The engine compares the result with what the nodes report.
+  await (file === undefined ? observedCluster(client, cluster) : observedFleet(client));
+  const rehearsal = await followReplay((signal) => client.restores.rehearse(request, { signal }));
+  const { problems, notes } = rehearsal;
+  printResult(given, { ok: problems.length === 0, rehearsal }, () => [
+    ...describeRehearsal(rehearsal, utcTime),
+    ...problems.flatMap(({ message, nextStep }) => [`problem: ${message}`, `  next: ${nextStep}`]),
+    ...notes.map((text) => `note: ${text}`),
+  ]);
+}
+
+export function describeLastRehearsals({ succeeded, failed, isOutdated }: LastRehearsals): string[] {
+  const since = isOutdated ? ', but the destination, the encryption keys or the generation have changed since' : '';
+  return [
+    ...(failed ? [`The last restore rehearsal failed at ${utcTime(failed.atUnixMs)}: ${failed.message}`] : []),
+    ...(succeeded ? [`A restore rehearsal last succeeded at ${utcTime(succeeded.startedAtUnixMs)}${since}.`] : []),
+  ];
+}

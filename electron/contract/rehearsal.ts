@@ -1,0 +1,53 @@
+/** A restore rehearsal: the latest recovery point is restored on the engine's computer, and then discarded. */
+import * as z from 'zod';
+import { formatDuration, roughly } from '../../cluster-node/contract/wording.ts';
+
+export const rehearsalSchema = z.object({
+  clusterId: z.string(),
+  clusterName: z.string(),
+  destination: z.string(),
+  /** Name of the backup that the replay began with. */
+  backup: z.string(),
+  segments: z.number(),
+  revision: z.number(),
+  keys: z.number(),
+  /** The restored data has every write that was acknowledged before this time. */
+  recoveryPointUnixMs: z.number(),
+  startedAtUnixMs: z.number(),
+  durationMs: z.number(),
+  /** Why the rehearsal failed although data was restored. Empty: it succeeded. */
+  problems: z.array(
+    z.object({
+      kind: z.enum(['unusableFiles', 'notShared', 'otherKey', 'otherGeneration', 'missingFiles', 'behind']),
+      message: z.string(),
+      nextStep: z.string(),
+    }),
+  ),
+  /** Sentences on what the result does not cover. */
+  notes: z.array(z.string()),
+});
+export type Rehearsal = z.infer<typeof rehearsalSchema>;
+
+/** This console's rehearsals of a cluster's own destination. */
+export const lastRehearsalsSchema = z.object({
+  succeeded: rehearsalSchema.nullable(),
+  /** The destination, the encryption keys or the generation have changed since that success. */
+  isOutdated: z.boolean(),
+  /** The latest rehearsal, if it failed. */
+  failed: z.object({ atUnixMs: z.number(), message: z.string() }).nullable(),
+});
+export type LastRehearsals = z.infer<typeof lastRehearsalsSchema>;
+
+const counted = (count: number, noun: string) => `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`;
+
+/** The verdict comes first. */
+export function describeRehearsal(rehearsal: Rehearsal, timeOf: (unixMs: number) => string): string[] {
+  const { clusterName, revision, keys, durationMs, recoveryPointUnixMs, startedAtUnixMs, problems } = rehearsal;
+  const age = formatDuration(Math.max(1000, roughly(startedAtUnixMs - recoveryPointUnixMs)));
+  return [
+    `The restore rehearsal of ${clusterName} ${problems.length === 0 ? 'succeeded' : 'failed'}.`,
+    `Restored revision ${revision} with ${counted(keys, 'key')} in ${(durationMs / 1000).toFixed(1)} s. No host was changed.`,
+    `Recovery point: ${timeOf(recoveryPointUnixMs)} (${age} old).`,
+    `Checksums verified: ${rehearsal.backup} and ${counted(rehearsal.segments, 'segment')} in ${rehearsal.destination}.`,
+  ];
+}

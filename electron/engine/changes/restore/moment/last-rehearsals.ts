@@ -1,0 +1,44 @@
+/** Remembers each cluster's last successful rehearsal, the settings that it proved, and a failure after it. */
+import * as z from 'zod';
+import { locationOf } from '../../../../../cluster-node/contract/backups.ts';
+import { generationIdOf } from '../../../../../cluster-node/contract/generation.ts';
+import { type LastRehearsals, lastRehearsalsSchema, type Rehearsal } from '../../../../contract/rehearsal.ts';
+import type { StoredCluster } from '../../../state/store/records.ts';
+import type { ClusterContext } from '../../install/host/context.ts';
+
+const KIND = 'rehearsal';
+const recordSchema = lastRehearsalsSchema.omit({ isOutdated: true }).extend({ settings: z.string() });
+
+type Parts = Pick<ClusterContext, 'store' | 'clock'>;
+
+function settingsOf(cluster: StoredCluster): string {
+  const { store, recipients = [] } = cluster.duties?.backups ?? {};
+  return JSON.stringify([generationIdOf(cluster), store && locationOf(store), recipients.toSorted()]);
+}
+
+function recordOf({ store }: Parts, clusterId: string) {
+  return store.getDocument(KIND, clusterId, recordSchema) ?? { succeeded: null, failed: null, settings: '' };
+}
+
+/** `cluster`: as it was when the rehearsal began. */
+export function recordRehearsal(parts: Parts, cluster: StoredCluster, rehearsal: Rehearsal): void {
+  const [problem] = rehearsal.problems;
+  if (problem) recordFailure(parts, cluster, problem.message);
+  else
+    parts.store.putDocument(KIND, cluster.clusterId, {
+      succeeded: rehearsal,
+      failed: null,
+      settings: settingsOf(cluster),
+    });
+}
+
+export function recordFailure(parts: Parts, { clusterId }: StoredCluster, message: string): void {
+  const failed = { atUnixMs: parts.clock(), message };
+  parts.store.putDocument(KIND, clusterId, { ...recordOf(parts, clusterId), failed });
+}
+
+export function lastRehearsals(parts: Parts, clusterId: string): LastRehearsals {
+  const current = settingsOf(parts.store.cluster(clusterId));
+  const { succeeded, failed, settings } = recordOf(parts, clusterId);
+  return { succeeded, failed, isOutdated: succeeded !== null && settings !== current };
+}

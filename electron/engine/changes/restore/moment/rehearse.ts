@@ -1,0 +1,104 @@
+/** Restores the latest recovery point on this computer, judges the result, and deletes it. It reads only the destination. */
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { backupTroubleIn } from '../../../../../cluster-node/contract/backups.ts';
+import { generationIdOf } from '../../../../../cluster-node/contract/generation.ts';
+import type { Rehearsal } from '../../../../contract/rehearsal.ts';
+import type { RehearsalRequest } from '../../../../contract/restore.ts';
+import { failureOf } from '../../../state/failures/failure.ts';
+import type { StoredCluster } from '../../../state/store/records.ts';
+import { keysFor, secretKeysIn } from '../../backup/age.ts';
+import type { ScheduledParts } from '../../backup/scheduled.ts';
+import type { Work } from './fetch.ts';
+import { findStored, ownerOf } from './find-store.ts';
+import { recordFailure, recordRehearsal } from './last-rehearsals.ts';
+import { type ClusterFacts, verdictOf } from './pure/verdict.ts';
+import { type Reached, reach } from './reach.ts';
+
+const target = { kind: 'latest' } as const;
+
+/** Throws like `findStored` and `reach` if the latest recovery point cannot be restored at all. */
+export async function rehearse(parts: ScheduledParts, request: RehearsalRequest, work: Work): Promise<Rehearsal> {
+  const owner = await ownerOf(parts, { ...request, target });
+  try {
+    const rehearsal = await restoreAndJudge(parts, { request, owner }, work);
+    if (owner) recordRehearsal(parts, owner, rehearsal);
+    return rehearsal;
+  } catch (error) {
+    const { kind, message } = failureOf(error);
+    const wasNotTried = work.signal.aborted || (kind === 'identityNeeded' && work.identity === '');
+    if (owner && !wasNotTried) recordFailure(parts, owner, message);
+    throw error;
+  } finally {
+    await rm(work.folder, { recursive: true, force: true });
+  }
+}
+
+async function restoreAndJudge(
+  parts: ScheduledParts,
+  { request, owner }: { request: RehearsalRequest; owner: StoredCluster | undefined },
+  work: Work,
+): Promise<Rehearsal> {
+  const startedAtUnixMs = parts.clock();
+  // Taken before the listing, so that the destination must have all that the nodes report as archived.
+  const facts = new Map(parts.store.listClusters().map((one) => [one.clusterId, factsOf(parts, one)]));
+  const stored = await findStored(parts, { ...request, cluster: owner?.clusterId ?? request.cluster, target });
+  const order = { resources: parts.resources, target, to: join(work.folder, 'result') };
+  const restore = (identity: string) => reach(stored, order, { ...work, identity });
+  const { description, keys, route, hasOtherKey } = owner
+    ? await withCurrentKeys(owner, work.identity, restore)
+    : { ...(await restore(work.identity)), hasOtherKey: false };
+  const { clusterId, clusterName, revision, replayed } = description;
+  const { location: destination, seen } = stored;
+  const verdict = verdictOf({
+    destination,
+    seen,
+    hasOtherKey,
+    point: route.end,
+    nowUnixMs: startedAtUnixMs,
+    doubts: replayed?.doubts ?? [],
+    isDirectory: route.backup.place.kind === 'folder',
+    cluster: facts.get(clusterId) ?? null,
+  });
+  const restored = { revision, keys, backup: route.backup.name, segments: route.pieces.length };
+  const times = {
+    recoveryPointUnixMs: route.end.atUnixMs,
+    startedAtUnixMs,
+    durationMs: parts.clock() - startedAtUnixMs,
+  };
+  return { clusterId, clusterName, destination, ...restored, ...times, ...verdict };
+}
+
+/** Tries the cluster's current keys alone first, because a success with a retired key proves nothing about them. */
+async function withCurrentKeys(
+  { duties }: StoredCluster,
+  identity: string,
+  restore: (identity: string) => Promise<Reached>,
+): Promise<Reached & { hasOtherKey: boolean }> {
+  const recipients = duties?.backups?.recipients ?? [];
+  const current = await keysFor(recipients, identity);
+  try {
+    const reached = await restore(current.join('\n'));
+    return { ...reached, hasOtherKey: recipients.length > 0 && !reached.route.backup.isEncrypted };
+  } catch (error) {
+    const mayNeedOtherKey = ['identityNeeded', 'badPiece'].includes(failureOf(error).kind);
+    if (!mayNeedOtherKey || secretKeysIn(identity).length === current.length) throw error;
+    return { ...(await restore(identity)), hasOtherKey: true };
+  }
+}
+
+function factsOf({ nodes }: ScheduledParts, cluster: StoredCluster): ClusterFacts {
+  const { members, leader } = nodes.status(cluster.clusterId);
+  const reports = members.flatMap(({ sample }) => sample?.backups ?? []);
+  const { backupEveryMs = 0, recordChanges } = (cluster.lastApplied ?? cluster).settings ?? {};
+  return {
+    generationId: generationIdOf(cluster),
+    revision: members.find(({ memberSlot }) => memberSlot === leader?.memberSlot)?.sample?.revision ?? null,
+    archived: reports.map(({ handling, log, sent }) => ({
+      destination: handling?.location ?? null,
+      revision: Math.max(log?.restorable?.revision ?? 0, sent?.revision ?? 0),
+    })),
+    intervalMs: recordChanges ? 0 : backupEveryMs,
+    hasTrouble: backupTroubleIn(reports) !== null,
+  };
+}
