@@ -149,7 +149,7 @@ function enter({ path, isHomePlace }: AtPath): string[] {
   const explain = `cause=$(LC_ALL=C ls -d ${folder}/. 2>&1); echo "the directory cannot be opened (\${cause##*: }); check its mount and permissions" >&2`;
   return [
     `cd -P ${folder} 2> /dev/null || { ${explain}; exit 1; }`,
-    ...(isHomePlace ? [] : [`[ "$(id -u)" != 0 ] || [ "$PWD" = ${folder} ] || { ${refuse}; }`]),
+    ...(isHomePlace ? [] : [`[ "$(id -u)" != 0 ] || [ "$(env pwd -P)" = ${folder} ] || { ${refuse}; }`]),
     'plain() { [ ! -L "$1" ] && [ -f "$1" ]; }',
     'show() { file=$1; shift; dd if="$file" iflag=nofollow,nonblock,fullblock status=none "$@"; }',
   ];

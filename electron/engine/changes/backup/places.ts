@@ -80,7 +80,7 @@ async function mostReadable<T>(
   });
 }
 
-async function logIn({ port }: LiveContext, { hostId }: StoredHost, asRoot: boolean): Promise<Login> {
+async function logIn({ port }: Pick<LiveContext, 'port'>, { hostId }: StoredHost, asRoot: boolean): Promise<Login> {
   await port.connect({ hostId, asRoot });
   return { hostId, asRoot };
 }
@@ -94,13 +94,13 @@ interface HostFolder {
 }
 
 /** It needs no program of Synod on the host. */
-export function folderOnHost(parts: LiveContext, { kind, host, path, place }: HostFolder): BackupPlace {
+export function folderOnHost(parts: Pick<LiveContext, 'port'>, { kind, host, path, place }: HostFolder): BackupPlace {
   const isHomePlace = place === 'home';
   const asEachUser = <T>(work: (login: Login, asNode: boolean) => Promise<T>) => {
     const as = (who: 'login' | 'root' | 'node') => async () =>
       work(await logIn(parts, host, who !== 'login'), who === 'node');
     const mayBeSystem = place === null ? host.facts?.privilege !== 'none' : place === 'system';
-    return [...(place === 'system' ? [] : [as('login')]), ...(mayBeSystem ? [as('root'), as('node')] : [])];
+    return [...(place === 'system' ? [] : [as('login')]), ...(mayBeSystem ? [as('node'), as('root')] : [])];
   };
   const run = (work: (login: Login, asNode: boolean) => Promise<void>) => firstThatWorks(asEachUser(work));
   return {

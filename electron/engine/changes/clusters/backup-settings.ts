@@ -73,7 +73,11 @@ export const backupSettings: Change<BackupChange & { clusterId: string }, Facts,
 };
 
 /** It only warns, because the directory may be created or mounted afterwards. */
-async function checkDirectory(parts: LiveContext, clusterId: string, path: string): Promise<string[]> {
+async function checkDirectory(
+  parts: Pick<LiveContext, 'store' | 'hosts' | 'port'>,
+  clusterId: string,
+  path: string,
+): Promise<string[]> {
   const { place } = parts.store.cluster(clusterId);
   const hosts = parts.store.listMembers(clusterId).map(({ hostId }) => parts.hosts.get(hostId));
   const listings = await listEach(
