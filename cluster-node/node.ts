@@ -243,10 +243,8 @@ export class SynodNode {
     this.#check.open(performance.now());
     this.#links.expectAt(this.#state.machine.admin.places);
     await explainListen({ purpose: 'peer', host: peer, port: peerPort }, this.#links.transport.open(peer));
-    await explainListen(
-      { purpose: 'client', host, port: clientPort },
-      this.#clients.listen({ host, port: clientPort }).then(() => undefined),
-    );
+    const listening = this.#clients.listen({ host, port: clientPort }).then(() => undefined);
+    await explainListen({ purpose: 'client', host, port: clientPort }, listening);
     await this.#clients
       .listenLocally(this.#parts.loaded.apiSocket)
       .catch((err: unknown) => logger.warn({ err }, 'the client API has no unix socket'));
@@ -282,16 +280,14 @@ export class SynodNode {
   async stop(): Promise<void> {
     if (this.#isStopping) return;
     this.#isStopping = true;
-    await (this.#backups?.archiveTailAfter(() => this.#stopServing()) ?? this.#stopServing());
-    await this.close();
-  }
-
-  async #stopServing(): Promise<void> {
+    const archiveTail = this.#backups?.prepareStop();
     await this.#handOverToBest(HANDOVER_ON_STOP_MS);
     this.#port.isStopping = true;
     const lastWord = setTimeout(() => this.#pending.stop(), CLIENT_GRACE_MS);
     await this.#clients.close(CLIENT_GRACE_MS + LAST_WORD_MS);
     clearTimeout(lastWord);
+    await archiveTail?.();
+    await this.close();
   }
 
   /** Closes everything at once. */

@@ -154,14 +154,13 @@ export class NodeBackups {
     else this.#verification.verifier?.hear(from, call.verification);
   }
 
-  /** Runs `stopServing`, and then archives every write that this node has acknowledged, if the destination answers in time. */
-  async archiveTailAfter(stopServing: () => Promise<void>): Promise<void> {
+  /** See `prepareTail`. The returned function never rejects. null: the log is not archived. */
+  prepareStop(): (() => Promise<void>) | null {
     const { log, logger } = this.#parts;
-    if (log === null || this.#shipper === null || this.#duties?.duties.backups?.store === undefined)
-      return stopServing();
+    if (log === null || this.#shipper === null || this.#duties?.duties.backups?.store === undefined) return null;
     const sendTail = prepareTail(log, this.#shipper);
-    await stopServing();
-    await sendTail().catch(({ message }: Error) => logger.warn(`could not archive the end of the log: ${message}`));
+    return () =>
+      sendTail().catch(({ message }: Error) => logger.warn(`could not archive the end of the log: ${message}`));
   }
 
   /** Old backups then make room for the log. */

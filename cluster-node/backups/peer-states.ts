@@ -58,9 +58,9 @@ export class PeerStates<State extends object> {
 
   /** A node has just connected, and its state has not arrived yet. */
   get awaitsNewcomer(): boolean {
-    const heard = this.others.map(({ memberSlot }) => memberSlot);
+    const heard = new Set(this.others.map(({ memberSlot }) => memberSlot));
     return [...this.#connectedAtMs].some(
-      ([peer, atMs]) => this.#links.nowMs() - atMs < SILENT_AFTER_MS && !heard.includes(peer),
+      ([peer, atMs]) => this.#links.nowMs() - atMs < SILENT_AFTER_MS && !heard.has(peer),
     );
   }
 }

@@ -43,7 +43,10 @@ const proxyFor = (url: URL, { proxy }: Route) => (proxy && takesProxy(url, proxy
 export function connectionPool(url: URL, route: Route): Agent {
   const pool = new Agent({ keepAlive: true });
   const connectTo = callbackify(() => open(url, { ...route, proxy: proxyFor(url, route) }));
-  pool.createConnection = (_, done) => void connectTo((error, socket) => done?.(error, socket));
+  pool.createConnection = (_, done) => {
+    connectTo((error, socket) => done?.(error, socket));
+    return undefined;
+  };
   return pool;
 }
 

@@ -38,7 +38,8 @@ test('a superblock needs any two intact copies that agree', async () => {
     for (const copy of copies) damaged.fill(0, copy * 4096 + (mask % 2) * 20, copy * 4096 + 21);
     writeFileSync(at('superblock'), damaged);
     const found = await readSuperblock(at('superblock')).catch((error: unknown) => error);
-    expect(found).toEqual(copies.length <= 2 ? superblock : expect.any(DataDamagedError));
+    const refusal: unknown = expect.any(DataDamagedError);
+    expect(found).toEqual(copies.length <= 2 ? superblock : refusal);
   }
   expect(superblockCopies(file.subarray(0, 8192)).map(Boolean)).toEqual([true, true, false, false]);
 });

@@ -37,8 +37,9 @@ async function restoredRevision({ path, identity }: BackupSite): Promise<number>
 /** Returns whether the status promises anything. */
 async function expectPromiseKept(site: BackupSite): Promise<boolean> {
   const { promised } = await site.status();
-  if (promised !== null) expect(await restoredRevision(site)).toBeGreaterThanOrEqual(promised);
-  return promised !== null;
+  if (promised === null) return false;
+  expect(await restoredRevision(site)).toBeGreaterThanOrEqual(promised);
+  return true;
 }
 
 const verified = (site: BackupSite, revision = 1) =>

@@ -54,7 +54,8 @@ function Cost({ loss }: { loss: Loss }) {
   );
 }
 
-function Problems({ cluster: { backups, cautions = [] } }: { cluster: ClusterView }) {
+function Problems({ cluster }: { cluster: ClusterView }) {
+  const { backups, cautions = [] } = cluster;
   const ofDirectory = cautions
     .filter(({ kind }) => kind === 'backupFolder')
     .map(({ cause, nextStep }) => ({ text: cause, nextStep }));
