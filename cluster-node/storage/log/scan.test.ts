@@ -353,3 +353,9 @@ test.for([[1], [2], [1, 2], [1, 3], [2, 3]])(
     }
   },
 );
+
+test('later heads still bound the accepted slots when the highest acceptance and its copy are lost', () => {
+  const { log, flip } = written([[accepted(2, 10, 'b')], [promised(20)]]);
+  flip(2, 3);
+  expect(log.recover().position.acceptedUpTo).toBe(2);
+});
