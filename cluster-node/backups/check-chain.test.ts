@@ -122,3 +122,22 @@ it.for([
     .filter((one) => one.isFile());
   expect(new Set(files.map(({ mode }) => (mode & 0o777).toString(8)))).toEqual(new Set([ofFiles]));
 });
+
+it('gives a group that may only read no right to delete', async () => {
+  const store = directory();
+  chmodSync(store.location, 0o2750);
+  await fill(store);
+  expect(statSync(join(store.location, `${CLUSTER}.log`)).mode & 0o777).toBe(0o750);
+});
+
+it('keeps a segment that another node has replaced before it was read back', async () => {
+  const store = directory();
+  await fill(store);
+  const overtaken = new FolderStore(store.location);
+  overtaken.read = async function* (name) {
+    await putPiece(store, { name, sender: { sentBy: 2, keyId } }, [Buffer.from('other')]);
+    yield* store.read(name);
+  };
+  await putPiece(overtaken, { name: segment(4), sender: { sentBy: 1, keyId } }, bytes);
+  expect(await check(store)).toMatchObject({ chain: { end: { slot: 4 }, lastWriter: 2 } });
+});

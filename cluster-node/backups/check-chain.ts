@@ -40,11 +40,17 @@ async function checkBackup(store: Store, note: BackupNote, order: Order): Promis
   if (note.generationId !== order.generationId)
     return outdated('the newest backup is from before the last restore or recovery');
   if (note.keyId !== order.keyId) return outdated('the newest backup was made before the encryption keys changed');
+  const start = { backup: name, end: { slot, revision, untilUnixMs: note.createdAtUnixMs }, lastWriter: sentBy };
+  if (order.known === null) {
+    // Sizes and permissions first, so that a lasting flaw in them does not cost a download at each retry.
+    const all = { ...start, end: { slot: Infinity, revision, untilUnixMs: Infinity } };
+    const listed = await checkLog(store, { note, start }, { ...order, known: all });
+    if ('kind' in listed) return listed;
+  }
   if (order.known === null || (await store.bytesOf(name)) !== note.fileBytes) {
     const flaw = flawOf(await sizeOf(store.read(name)), note);
     if (flaw !== null) return broken(`${name} cannot be restored, because ${flaw}`);
   }
-  const start = { backup: name, end: { slot, revision, untilUnixMs: note.createdAtUnixMs }, lastWriter: sentBy };
   return checkLog(store, { note, start }, order);
 }
 

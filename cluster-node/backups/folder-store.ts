@@ -109,8 +109,9 @@ export class FolderStore implements Store {
   /** For a piece. Many small ones would fill the disk unchecked. */
   async #prepare(folder: string, gid: number | null): Promise<void> {
     await this.#checkRoom();
+    const { mode } = await stat(this.location);
     try {
-      await mkdir(folder, (await stat(this.location)).mode & 0o1777);
+      await mkdir(folder, (mode & 0o1777) | 0o700);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
     }
@@ -118,7 +119,7 @@ export class FolderStore implements Store {
     if (gid !== null) {
       // Each time, because 0.4.0 may have left the directory to its owner alone.
       await using directory = await open(folder, READ_ONLY);
-      await shareWithGroup(directory, gid, 0o770);
+      await shareWithGroup(directory, gid, mode & 0o770);
     }
     // Also if the folder exists: the job that created it may have been killed before this sync.
     await syncFolder(this.location);

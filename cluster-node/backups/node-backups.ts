@@ -257,11 +257,8 @@ export class NodeBackups {
       tell,
       onFailure,
       leads: () => standing().leads,
-      isOnlyMember: () => standing().voters.length === 1,
-      peers: () =>
-        peers()
-          .map(({ memberSlot }) => memberSlot)
-          .filter((slot) => standing().voters.includes(slot)),
+      isOnlyMember: () => standing().voters.length === 1 && peers().length === 0,
+      peers: () => peers().map(({ memberSlot }) => memberSlot),
       prepare: () => {
         const { store } = this.#policy();
         if (store === undefined) throw new Error('the store was given up');

@@ -35,9 +35,19 @@ export async function putPiece(store: Store, { name, sender }: PieceOrder, bytes
   await store.write(name, tallied());
   for await (const chunk of store.read(name)) read.add(chunk);
   if (read.bytes === sent.bytes && read.crc === sent.crc) return;
+  if (await matchesReceipt(store, name, read)) return;
   // A store that refuses to delete it must not hide the cause.
   await store.remove(name).catch(() => undefined);
   throw new Error(`${store.location} gave a piece back with other bytes than it was given`);
+}
+
+/** Nodes that stop together may each write the same segment under one name, and encryption makes their bytes differ. */
+async function matchesReceipt(store: Store, name: string, { bytes, crc }: Tally): Promise<boolean> {
+  const piece = readPieceName(name);
+  if (piece === null) return false;
+  const { clusterId } = parseGenerationId(piece.generationId);
+  const receipts = await listReceipts(store, clusterId, { side: 'after', unixMs: piece.untilUnixMs });
+  return receipts.some((one) => one.name === name && one.bytes === bytes && one.crc === crc);
 }
 
 export class Tally {

@@ -266,3 +266,10 @@ it('raises no alert while a first backup takes long, or without a quorum, and ke
   await site.pass(SECOND);
   expect(site.host(1).firstSlot).toBe(site.slot + 1);
 });
+
+it('sends the tail from any node that stops, and claims no later time than a quorum has confirmed', async () => {
+  const site = await begun();
+  const { lastSlot, untilUnixMs } = site.pieces.at(-1) as Piece;
+  await site.host(1).shipper?.sendTail({ slot: site.slot, revision: site.slot + 1, checksum: 0, untilUnixMs: 0 });
+  expect(site.pieces.at(-1)).toMatchObject({ by: 1, firstSlot: lastSlot + 1, lastSlot: site.slot, untilUnixMs });
+});

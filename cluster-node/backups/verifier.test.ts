@@ -15,6 +15,8 @@ class Site {
   readonly chains = new Map<string, Chain>();
   readonly verifiers = new Map<number, RecoveryVerifier>();
   readonly disks: string[];
+  /** The member whose host exports the share. */
+  exporter = 0;
   flaw: CheckResult | null = null;
 
   constructor(disks: string[], skewMs = 0) {
@@ -34,7 +36,12 @@ class Site {
           check: async () => {
             this.checks.push(memberSlot);
             const chain = this.chains.get(disks[memberSlot - 1] ?? '');
-            return this.flaw ?? { ...(chain ? { kind: 'intact', chain } : { kind: 'empty' }), isOnOwnDisk: false };
+            return (
+              this.flaw ?? {
+                ...(chain ? { kind: 'intact', chain } : { kind: 'empty' }),
+                isOnOwnDisk: this.exporter === memberSlot,
+              }
+            );
           },
         },
         { location: '/mnt', keyId: 'none' },
@@ -135,4 +142,22 @@ it('checks nothing beside a node of an earlier release', async () => {
   site.verifiers.delete(1);
   await site.write(2);
   expect([site.checks, site.verifiers.get(2)?.request()()]).toEqual([[], []]);
+});
+
+it('tells all nodes that a member exports the share, until that member finds otherwise', async () => {
+  const site = new Site(shared());
+  site.exporter = 1;
+  await (await site.write(2)).pass(120);
+  expect([site.verifiers.get(3)?.report().ownDiskOf, site.trouble]).toEqual([1, expect.stringContaining('local disk')]);
+  site.exporter = 0;
+  await site.pass(600);
+  expect([site.verifiers.get(3)?.report().ownDiskOf, site.trouble]).toEqual([undefined, undefined]);
+});
+
+it('reports outdated files only if a new backup has not helped', async () => {
+  const site = new Site(shared());
+  site.flaw = { ...BROKEN, kind: 'outdated' };
+  expect((await (await site.write(2)).pass(300)).trouble).toBeUndefined();
+  site.flaw = { ...site.flaw, backupAtUnixMs: START + 1 };
+  expect((await site.pass(60)).trouble).toContain('cannot verify');
 });

@@ -43,6 +43,7 @@ export class RecoveryVerifier {
   #facts: VerificationFacts = {
     written: null,
     reading: null,
+    ownDisk: { version: 0 },
     doubtedVersion: 0,
     requestedVersion: 0,
     backupWantedAfterUnixMs: 0,
@@ -51,7 +52,9 @@ export class RecoveryVerifier {
   #checkedVersion = 0;
   #isBusy = false;
   #failure: { problem: VerificationProblem; sinceMs: number; retryAtMs: number } | null = null;
-  #repair = { attempts: 0, notBeforeMs: 0 };
+  /** The last intact chain that this node has read. Its retries do not download that again. */
+  #lastChain: Chain | null = null;
+  #repair = { attempts: 0, notBeforeMs: 0, afterUnixMs: 0 };
 
   constructor(port: VerifierPort, { location, keyId }: { location: string; keyId: string }) {
     this.target = `${keyId} ${location}`;
@@ -76,13 +79,14 @@ export class RecoveryVerifier {
   /** Call this every second, also while the last call is running. Never rejects. */
   async tick(): Promise<void> {
     this.#peers.tell(this.#state());
-    const { written, requestedVersion } = this.#facts;
+    const { written, reading, requestedVersion } = this.#facts;
     if (written === null || this.#isBusy || this.#hasSilentPeer()) return;
     const isOwnDue =
       this.#checkedVersion <= requestedVersion || this.#port.nowMs() >= (this.#failure?.retryAtMs ?? Infinity);
     const next = this.#nextInLine(written);
-    // The others wait for that node's reading, so that only one of them downloads a new backup.
-    if (next === undefined ? !isOwnDue : next !== this.#port.self.memberSlot) return;
+    // The others wait for a first reading, so that only one node downloads the backup.
+    const mayGoAhead = next === undefined || reading !== null;
+    if (next !== this.#port.self.memberSlot && !(isOwnDue && mayGoAhead)) return;
     this.#isBusy = true;
     await this.#check(written, isOwnDue || this.#failure !== null);
     this.#isBusy = false;
@@ -108,12 +112,14 @@ export class RecoveryVerifier {
   }
 
   report(): VerificationReport {
-    const { reading, doubtedVersion } = this.#facts;
-    if (this.#failure === null) return { reading, doubtedVersion, problem: null };
+    const { reading, doubtedVersion, ownDisk } = this.#facts;
+    const shared = { reading, doubtedVersion, ownDiskOf: ownDisk.of };
+    if (this.#failure === null) return { ...shared, problem: null };
     const { problem, sinceMs } = this.#failure;
-    // The backup that replaces outdated files may take long, and the keeper reports if it fails.
-    const isLasting = problem.kind !== 'outdated' && this.#port.nowMs() - sinceMs >= LASTING_AFTER_MS;
-    return { reading, doubtedVersion, problem: { ...problem, isLasting } };
+    // The first backup that replaces outdated files may take long, and the keeper reports if it fails.
+    const isExpected = problem.kind === 'outdated' && this.#repair.attempts <= 1;
+    const isLasting = !isExpected && this.#port.nowMs() - sinceMs >= LASTING_AFTER_MS;
+    return { ...shared, problem: { ...problem, isLasting } };
   }
 
   #state(): VerifierState {
@@ -149,7 +155,13 @@ export class RecoveryVerifier {
     // After the other members were removed, their last reading would otherwise outrank this node's for ever.
     if (port.isOnlyMember() && this.#facts.reading?.isSecondHost) this.#learn({ doubtedVersion: this.#nextVersion() });
     const [version, atUnixMs] = [this.#nextVersion(), port.nowUnixMs()];
-    const result = await port.check({ known: this.#facts.reading?.chain ?? null, checksMount });
+    const known = this.#failure === null ? this.#facts.reading?.chain : this.#lastChain;
+    const result = await port.check({ known: known ?? null, checksMount });
+    if (result.kind !== 'unreadable') {
+      this.#lastChain = result.kind === 'intact' ? result.chain : null;
+      if (result.isOnOwnDisk) this.#learn({ ownDisk: { of: memberSlot, version } });
+      else if (checksMount && this.#facts.ownDisk.of === memberSlot) this.#learn({ ownDisk: { version } });
+    }
     this.#checkedVersion = version;
     const problem = problemOf(result, { name, written, location: this.#location });
     if (result.kind === 'intact' && (problem === null || problem.kind === 'ownDisk')) {
@@ -176,9 +188,9 @@ export class RecoveryVerifier {
 
   #askForBackup(afterUnixMs: number): void {
     const nowMs = this.#port.nowMs();
-    if (nowMs < this.#repair.notBeforeMs) return;
+    if (nowMs < this.#repair.notBeforeMs || afterUnixMs <= this.#repair.afterUnixMs) return;
     const attempts = nowMs - this.#repair.notBeforeMs > CHECK_EVERY_MS ? 0 : this.#repair.attempts;
-    this.#repair = { attempts: attempts + 1, notBeforeMs: nowMs + BACKUP_BACKOFF_MS * 2 ** attempts };
+    this.#repair = { attempts: attempts + 1, notBeforeMs: nowMs + BACKUP_BACKOFF_MS * 2 ** attempts, afterUnixMs };
     this.#learn({ backupWantedAfterUnixMs: afterUnixMs });
   }
 
@@ -190,6 +202,7 @@ export class RecoveryVerifier {
     this.#facts = {
       written,
       reading: bestReading([own, other]),
+      ownDisk: other.ownDisk.version > own.ownDisk.version ? other.ownDisk : own.ownDisk,
       doubtedVersion: Math.max(own.doubtedVersion, other.doubtedVersion),
       requestedVersion: Math.max(own.requestedVersion, other.requestedVersion),
       backupWantedAfterUnixMs: Math.max(own.backupWantedAfterUnixMs, other.backupWantedAfterUnixMs),

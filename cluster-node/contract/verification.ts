@@ -49,6 +49,8 @@ const factsSchema = z.object({
   /** The furthest point that a node has sent to the destination. */
   written: z.object({ point: pointSchema, by: z.string(), version }).nullable(),
   reading: readingSchema.nullable(),
+  /** The member whose host has the destination on a local disk. The others remember that while its node is down. */
+  ownDisk: z.object({ of: z.number().int().optional(), version }),
   /** A node has found a new problem, so earlier readings no longer count. */
   doubtedVersion: version,
   /** An operator has asked every node to check. */
@@ -72,6 +74,7 @@ export type VerifierState = z.infer<typeof verifierStateSchema>;
 export const verificationReportSchema = z.object({
   reading: readingSchema.nullable(),
   doubtedVersion: version,
+  ownDiskOf: z.number().int().optional(),
   /** What this node has found. Once it `isLasting`, it opens an incident and sends an alert. */
   problem: problemSchema.extend({ isLasting: z.boolean() }).nullable(),
 });

@@ -94,7 +94,7 @@ it('says what a loss of all hosts would cost, and what it does not know', () => 
   expect(costOf(statusOf(hourly, checked(), checked({ doubtedVersion: 6, problem: { kind: 'broken' } })))).toContain(
     'has failed',
   );
-  expect(costOf(statusOf(hourly, checked(), checked({ problem: { kind: 'ownDisk' } })))).toContain('own disk');
+  expect(costOf(statusOf(hourly, checked(), checked({ ownDiskOf: 1 })))).toContain('own disk');
   const newKeys = { ...hourly, duties: { ...hourly.duties, revision: 2 } };
   expect(costOf(statusOf(newKeys, checked(), checked()))).toContain('not been verified yet');
 });

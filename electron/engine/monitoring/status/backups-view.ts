@@ -46,12 +46,10 @@ function lastBackupOf({ members }: ClusterStatus): Pick<BackupsView, 'lastAtUnix
 }
 
 /** A node with earlier duties may report on another destination or other keys. */
-function verificationOf({ cluster }: ClusterStatus, { sample }: MemberStatus) {
-  return (sample?.dutiesRevision ?? 0) >= (cluster.duties?.revision ?? 0) ? sample?.backups?.verification : undefined;
-}
-
-function verificationsOf(status: ClusterStatus) {
-  return status.members.flatMap((member) => verificationOf(status, member) ?? []);
+function verificationsOf({ cluster, members }: ClusterStatus) {
+  return members
+    .filter(({ sample }) => (sample?.dutiesRevision ?? 0) >= (cluster.duties?.revision ?? 0))
+    .flatMap(({ sample }) => sample?.backups?.verification ?? []);
 }
 
 function lossSince({ members, leader }: ClusterStatus, sinceUnixMs: number, archived: number | undefined) {
@@ -125,10 +123,8 @@ function memberWithOwnDisk(status: ClusterStatus): MemberStatus | undefined {
   const reports = members
     .flatMap(({ sample }) => sample?.backups ?? [])
     .filter((one) => one.lastAtUnixMs === lastAtUnixMs);
-  return (
-    members.find(({ memberSlot }) => reports.some(({ ownDiskOf }) => ownDiskOf === memberSlot)) ??
-    members.find((member) => verificationOf(status, member)?.problem?.kind === 'ownDisk')
-  );
+  const findings = [...reports, ...verificationsOf(status)];
+  return members.find(({ memberSlot }) => findings.some(({ ownDiskOf }) => ownDiskOf === memberSlot));
 }
 
 export function backupCautions(status: ClusterStatus): Caution[] {
