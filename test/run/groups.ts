@@ -47,7 +47,7 @@ const systemFiles = testFiles.system?.toSorted() ?? [];
 export const systemGroups = Map.groupBy(systemFiles, groupOf);
 systemGroups.set(
   'core',
-  systemFiles.filter((file) => file.split('/')[3] === 'core'),
+  systemFiles.filter((file) => file.includes('/core/')),
 );
 // The former name of that group.
 systemGroups.set('demo', systemGroups.get('cli') ?? []);

@@ -41,7 +41,7 @@ async function runAll(): Promise<boolean> {
 
 async function runChosen(words: readonly string[]): Promise<boolean> {
   const optionsAt = words.findIndex((word) => word.startsWith('-'));
-  const names = words.slice(0, optionsAt < 0 ? undefined : optionsAt);
+  const names = words.filter((word, at) => optionsAt < 0 || at < optionsAt || /^[^-].*\.test\.tsx?$/.test(word));
   const isAmong = (name: string, files: readonly string[] = []) =>
     files.some((file) => join(root, file).includes(normalize(name.replace(/:\d+$/, ''))));
   const unknown = names.filter((name) => !isAmong(name, Object.values(testFiles).flat()));

@@ -10,6 +10,19 @@ const command = new Command('npm run test:system --')
       [...systemGroups.keys()].sort(),
     ),
   );
+command.addHelpText(
+  'after',
+  `
+Each group is a folder of test/system. Some names need explaining:
+  node          real nodes, without a console
+  cluster-node  parts of the node that need root
+  engine        the engine, with real clusters over SSH
+  electron      host scripts and other parts of the engine that need root or other programs
+  hosts         lab hosts with systemd, sudo and firewalls
+  e2e           the console in a browser
+  desktop       the console in Electron
+  cli, demo     the command line`,
+);
 if (!isLinux) command.error('The system tests need Linux.');
 const groups = command.parse().args;
 

@@ -125,6 +125,7 @@ try {
   for (const [name, target] of targets) await testTarget(name, target, sandboxes);
   const missing = requestedIds?.filter((id) => !report.some((entry) => entry.id === id)) ?? [];
   if (missing.length > 0) say(`Not found in the sources: ${missing.join(' ')}`);
+  if (missing.length > 0 && report.length === 0) process.exitCode = 1;
   if (report.length > 0) say(`Report: ${options.report}`);
 } finally {
   for (const sandbox of sandboxes) sandbox.stop();

@@ -18,7 +18,7 @@ export default class CostReporter implements Reporter {
     });
     if (rows.length === 0) return;
     const groups = [...Map.groupBy(rows, ([file]) => groupOf(file))].map(([group, own]): Row => [group, totalOf(own)]);
-    const all: Row = [`all; ${TABLE} has each file`, totalOf(rows)];
+    const all: Row = [`all test files; ${TABLE} has each file`, totalOf(rows)];
     process.stdout.write(`\n${tableOf([...costliestFirst(groups), all])}`);
     const path = join(root, TABLE);
     mkdirSync(dirname(path), { recursive: true });
