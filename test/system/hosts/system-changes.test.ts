@@ -195,6 +195,7 @@ describe.skipIf(obstacle !== null)(`clusters on hosts (skipped: ${obstacle})`, {
     await expect(tested()).rejects.toThrow('not shared');
     const files = await onAll("find /mnt/share -name '*.backup' -printf '%m %g\\n'");
     expect(new Set(files.join('\n').match(/.+/g))).toEqual(new Set(['640 backups']));
+    await onAll('groupdel backups');
   });
 
   it('have rules in the kernel that refuse the clients of one host at one cluster', async () => {

@@ -10,7 +10,8 @@ import { keyringOrMemory } from '../../../../electron/engine/hosts/registry/keyr
 const missing = ['secret-tool', 'gnome-keyring-daemon', 'dbus-run-session'].filter(
   (tool) => spawnSync('which', [tool]).status !== 0,
 );
-const moduleOf = (name: string) => fileURLToPath(new URL(name, import.meta.url));
+const moduleOf = (name: string) =>
+  fileURLToPath(new URL(`../../../../electron/engine/hosts/registry/${name}`, import.meta.url));
 
 /** Runs the code with `store` in a session with an unlocked keyring. */
 function inSession(home: string, lines: string): unknown {
