@@ -32,6 +32,8 @@ it('verifies and restores an archive that both nodes have written', async () => 
   await server.sh(`chmod 755 ${root}; groupadd --gid 4000 backups; usermod -aG backups ops
     mkdir /srv/export; install -d -g 4000 -m 2770 /srv/export/orders
     echo '/srv/export 127.0.0.1(rw,root_squash,fsid=0,no_subtree_check)' >/etc/exports
+    # Otherwise the first writes stall for the server's grace period.
+    printf '[nfsd]\\ngrace-time=10\\n' >/etc/nfs.conf
     systemctl start nfs-server`);
   for (const {
     dir,
@@ -45,7 +47,7 @@ it('verifies and restores an archive that both nodes have written', async () => 
     await server.expose(clientPort);
   }
 
-  // The follower archives, so each node does once.
+  // Each node leads once while the log is archived, and sends one backup.
   let revision = 0;
   for (const node of nodes) {
     await until(
@@ -58,6 +60,15 @@ it('verifies and restores an archive that both nodes have written', async () => 
       },
       GUEST_MS,
     );
+    const tested = await until(
+      'a backup',
+      async () => {
+        const answer = await node.admin('testBackup', { testId: 'nfs', timeoutMs: 2000 });
+        return answer.state !== 'running' && answer;
+      },
+      GUEST_MS,
+    );
+    expect(tested).toMatchObject({ state: 'taken', verifiedBy: expect.any(String) });
     const client = cluster.client(node);
     revision = await until(
       'a put',
@@ -73,9 +84,10 @@ it('verifies and restores an archive that both nodes have written', async () => 
     await until('the verification', isVerified, GUEST_MS);
   }
 
+  const journal = await server.sh('journalctl -o cat -u node-1 -u node-2');
   await server.sh(`systemctl stop node-1 node-2; rm -r ${root}; ${MOUNT}`);
   await expect(server.sh('ls /mnt/orders')).rejects.toThrow('Permission denied');
   const files = await server.sh("find /srv/export -type f ! -name '*.part' -printf '%m %u:%g\\n' | sort -u");
-  expect(files.trim().split('\n')).toEqual(['640 node-1:backups', '640 node-2:backups']);
+  expect(files.trim().split('\n'), journal).toEqual(['640 node-1:backups', '640 node-2:backups']);
   expect(await server.synod('backup verify db:/mnt/orders')).toContain(`revision ${revision}`);
 });
